@@ -22,7 +22,7 @@ import (
 
 // Messages that the checkpoint writer accepts.
 type (
-	// Save asks for a snapshot to be written. Sent by the tree; answered by Saved.
+	// Save asks the checkpoint writer to write a captured snapshot to disk. Sent by the tree; answered by Saved.
 	Save struct {
 		Snapshot *znode.Snapshot
 		ReplyTo  *actor.PID
@@ -37,7 +37,8 @@ type (
 
 // Messages that the checkpoint writer sends to itself.
 type (
-	// logged is returned by a txlog.Barrier once all records that the Save's snapshot covers are durable in the WAL.
+	// logged says that the WAL has synced every record that a pending checkpoint covers, so the checkpoint may be
+	// written. It is delivered by a txlog.Barrier.
 	logged struct{ *Save }
 )
 

@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// fakeDisk passes each call to the test, which decides what it returns.
+// fakeDisk hands each checkpoint write to the test, which decides whether the write succeeds.
 type fakeDisk struct {
 	calls chan *snapshot.Checkpoint
 	done  chan error
@@ -54,7 +54,7 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 	}))
 	pid := wait.For(t, spawned)
 	t.Cleanup(func() {
-		_ = sys.Root.StopFuture(parent).Wait() // an error means that the test has already failed
+		_ = sys.Root.StopFuture(parent).Wait() // fails only if the test has already failed
 		sys.Shutdown()
 	})
 	return d, func(s *znode.Snapshot) { sys.Root.Send(pid, &Save{Snapshot: s, ReplyTo: tree}) }, told, busy

@@ -56,7 +56,7 @@ func (g *PressureGauge) Sample() (percent int, isFull bool) {
 	return percent, g.level == full
 }
 
-// step updates the level, and reports whether it has changed.
+// step updates the memory pressure level for the given usage, and reports whether the level has changed.
 func (g *PressureGauge) step(percent int) (changed bool) {
 	was := g.level
 	slack := func(l level) int {

@@ -9,13 +9,13 @@ import (
 // Limit is a limit for the memory of this process.
 type Limit struct {
 	Bytes  int64
-	Source string // the limit's source, for operators: a file, a ulimit flag or a variable
+	Source string // where the limit is set: a cgroup file, a ulimit flag or an environment variable
 }
 
 // variable is the environment variable that sets Go's memory limit.
 const variable = "GOMEMLIMIT"
 
-// allowed caches the last result of SystemLimit; 0 before the first call.
+// allowed caches the system's memory limit in bytes, as last found by SystemLimit. It is 0 before the first call.
 var allowed atomic.Int64
 
 // SystemLimit returns the lowest limit that the system sets for this process, or the machine's memory if there is none.
@@ -31,7 +31,8 @@ func SystemLimit() Limit {
 	return l
 }
 
-// requested is the limit that GOMEMLIMIT has set. It is read before ApplyLimit can lower Go's limit.
+// requested is the memory limit that the operator has set with GOMEMLIMIT. It is read before ApplyLimit can lower Go's
+// limit.
 var requested = debug.SetMemoryLimit(-1)
 
 // ApplyLimit sets Go's memory limit to the system limit minus the reserve, or to GOMEMLIMIT if that is lower, and

@@ -17,7 +17,7 @@ func limits() (all []Limit) {
 	if unix.Sysinfo(&info) == nil {
 		all = append(all, Limit{int64(info.Totalram) * int64(max(info.Unit, 1)), "the machine's memory"})
 	}
-	mounts, _ := os.ReadFile("/proc/self/mountinfo") // if these can't be read, there are no cgroup limits
+	mounts, _ := os.ReadFile("/proc/self/mountinfo") // if the files in /proc are unreadable, assume no cgroup limits
 	groups, _ := os.ReadFile("/proc/self/cgroup")
 	for _, file := range groupFiles(string(mounts), string(groups)) {
 		if text, err := os.ReadFile(file); err == nil {

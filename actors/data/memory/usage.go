@@ -9,9 +9,9 @@ const (
 	// WarnPercent and RefusePercent are percentages of GoMemoryLimit. At WarnPercent the server logs a warning. At
 	// RefusePercent its memory is full: it can keep working, but should accept no more data.
 	WarnPercent, RefusePercent = 80, 90
-	// Startup, checkpoints and snapshot transfers need temporary memory: at most work bytes, plus 1/workShare of the
-	// data. Under a small limit the first part is capped at maxWorkPercent of the limit, so that an empty server still
-	// has headroom.
+	// Startup, checkpoints and snapshot transfers need temporary memory: a fixed amount (24 MiB) plus a fraction of the
+	// data size (1/10). Under a small memory limit, the fixed amount is capped at maxWorkPercent of the limit, so that
+	// an empty server still has headroom.
 	work, workShare, maxWorkPercent = 24 << 20, 10, 30
 )
 

@@ -13,7 +13,7 @@ func (t *Tree) save(c actor.Context) {
 	c.Send(c.Self(), &slice{})
 }
 
-// onSave answers once a checkpoint contains everything applied so far.
+// onSave handles a SaveCheckpoint request. The reply is sent once a checkpoint contains everything applied so far.
 func (t *Tree) onSave(c actor.Context) {
 	now := t.o.Tree.AppliedZxid()
 	if !t.saving && t.records == 0 {

@@ -30,7 +30,8 @@ func TestTree_ReclaimsTheWatchesOfAClosedConnection(t *testing.T) {
 		system.Root.Send(pid, &responder.Requests{Conn: conn, Items: []responder.QueuedRequest{{Xid: wire.XidSetWatches, Request: q}}})
 	}
 	system.Root.Send(pid, &Detach{Conn: 1})
-	// Each query queues behind a step of reclaiming, so the number of queries is bounded.
+	// Watches are freed in batches, and one batch runs before each stats query, so a bounded number of queries is
+	// enough.
 	var got *responder.TreeStats
 	for range 100 {
 		answer, err := system.Root.RequestFuture(pid, &GetStats{}, time.Minute).Result()

@@ -10,7 +10,7 @@ import (
 // ephemerals, and the server must keep that much in reserve even when its memory is full.
 type largest struct {
 	id         wire.SessionID
-	ephemerals int // the most ephemerals that this session has had
+	ephemerals int // the peak number of ephemerals that the session has owned
 }
 
 // minTrackedEphemerals is the number of ephemerals up to which a session needs no memory reserve. It keeps the expiry
@@ -31,7 +31,7 @@ func (t *Tree) findLargest() {
 // noteOwner updates which session has the most ephemerals after a record has been applied.
 func (t *Tree) noteOwner(r *schema.Record) {
 	switch r.Op {
-	case wire.OpSetData, wire.OpCreateSession: // these change no session's ephemerals
+	case wire.OpSetData, wire.OpCreateSession: // these operations neither create nor delete ephemerals
 		return
 	}
 	switch n := t.o.Tree.EphemeralCount(r.Session); {

@@ -42,7 +42,7 @@ func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
 	t.inOrder(c, envelope{message: m})
 }
 
-// onQueued answers reads that were deferred.
+// onQueued answers a batch of reads that had to wait in the queue of deferred messages.
 func (t *Tree) onQueued(m *responder.Requests) {
 	if t.queued[m.Conn]--; t.queued[m.Conn] == 0 {
 		delete(t.queued, m.Conn)
@@ -70,8 +70,8 @@ func (t *Tree) resume(c actor.Context) {
 	t.deferred = nil
 }
 
-// insertTrials queues the pending dry runs directly behind the current message. They must run before any later
-// CountAnswered, whose result has to include them.
+// insertTrials queues the pending dry runs (local evaluations of large writes) directly behind the current message.
+// They must run before any later CountAnswered, because its count of answered requests has to include them.
 func (t *Tree) insertTrials() {
 	for i, trial := range t.TakeDryRuns() {
 		t.deferred = slices.Insert(t.deferred, 1+i, envelope{message: trial})
@@ -102,7 +102,7 @@ func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 	return t.RunNextChunk()
 }
 
-// onTrial runs the next chunk of a dry run.
+// onTrial runs the next chunk of a dry run, which evaluates a large write without applying it.
 func (t *Tree) onTrial(m responder.IncrementalDryRun) (done bool) {
 	if !t.InProgress() {
 		t.BeginDryRun(m, sliceWork)
@@ -112,7 +112,7 @@ func (t *Tree) onTrial(m responder.IncrementalDryRun) (done bool) {
 	return done
 }
 
-// onRead runs the next chunk of a long read.
+// onRead runs the next chunk of a read that visits many znodes, such as a recursive list.
 func (t *Tree) onRead(m responder.LongRead) (done bool) {
 	if !t.InProgress() {
 		t.BeginRead(m, sliceWork)

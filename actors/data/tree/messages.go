@@ -9,15 +9,16 @@ import (
 	"troupe/wire/schema"
 )
 
-// Accepts the messages below, and these, which package responder documents:
+// Accepts the messages below, and also the following ones, which are documented in package responder. The role is the
+// server's leader or follower actor.
 //
 //	role    --Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession, AwaitZxid--> tree
 //	role    --FindExpiredNodes, SizeExpiryBatch--> tree
 //	session --Requests, CountAnswered--> tree
 //	server  --Inspect, MeasureSizes, SampleWatches, FindSession--> tree
 //
-// AwaitZxid carries a Sync, Revalidate, DryRun or Drain that a session has sent to the leader. The tree answers it once
-// it has applied everything that had been proposed when it reached the leader.
+// AwaitZxid carries a Sync, Revalidate, DryRun or Drain request that a session has sent to the leader. The tree answers
+// the request once it has applied every record that the leader had proposed when the request arrived.
 type (
 	// Connect asks whether a client may attach to a session. Until Detach, Actor receives all messages for the
 	// connection. Sent by a session actor; answered by responder.ConnectResult.
@@ -36,7 +37,7 @@ type (
 	// Commit carries committed records, in zxid order. Sent by the leader or follower.
 	Commit struct {
 		Records []schema.Record
-		ReplyTo *actor.PID // gets Applied; may be nil
+		ReplyTo *actor.PID // the actor to notify with Applied once the records are applied; may be nil
 	}
 	// ListSessions asks for all sessions and this server's connections. Sent by the leader or follower; answered by
 	// SessionList.
@@ -57,24 +58,24 @@ type (
 	}
 )
 
-// Requests that the tree accepts wrapped in a responder.AwaitZxid.
+// Requests that the tree accepts only inside a responder.AwaitZxid, which delays them until a given zxid is applied.
 type (
 	// Drain requests a notification once all earlier requests of a connection have been handled. It is answered by
 	// Drained, even if the connection has closed.
 	Drain struct{ Actor *actor.PID }
 )
 
-// Emits, to session actors, besides the messages of package responder to a connection.
+// Emits these messages to session actors. Package responder defines further ones.
 type (
-	// Drained answers Drain.
+	// Drained tells the sender of a Drain that all its earlier requests have been applied or answered.
 	Drained struct{}
 )
 
-// Emits, to any actor that asks, besides the answers of package responder.
+// Emits these replies to the actor that sent the request. Package responder defines further ones.
 type (
 	// Applied says that the records of a Commit have been applied.
 	Applied struct{ Zxid wire.Zxid }
-	// CheckpointSaved answers SaveCheckpoint.
+	// CheckpointSaved reports that the checkpoint requested by SaveCheckpoint is on disk, and gives its zxid.
 	CheckpointSaved struct{ Zxid wire.Zxid }
 )
 

@@ -32,13 +32,13 @@ type Options struct {
 	CheckpointRecords     int // number of applied records that triggers a checkpoint
 	CheckpointBytes       int64
 	CheckpointNodes       int                // number of changed znodes that triggers a checkpoint; 0 for no limit
-	Flags                 schema.RecordFlags // from this server's configuration
+	Flags                 schema.RecordFlags // settings that affect how records are applied, such as skipACL
 	Log                   zerolog.Logger
 	OnApplied             func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
 	InitialConfigZnode    string                            // data of /zookeeper/config while the tree has none; see responder.New
-	ServingSince          int64                             // see responder.SetServingSince
+	ServingSince          int64                             // when this server began to serve, in Unix ms
 	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
-	ContainerAgeBase      int64                             // see responder.SetContainerAgeBase
+	ContainerAgeBase      int64                             // unused containers age from this time, in Unix ms
 	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper
 }
 
@@ -52,17 +52,17 @@ type Tree struct {
 	records   int                         // number of records since the last checkpoint began
 	bytes     int64                       // total size of those records' bodies
 	saving    bool                        // a checkpoint is being captured or written
-	asked     *actor.PID                  // the actor that waits for the digest at askedAt; nil if there is none
+	asked     *actor.PID                  // the actor that waits for the tree's digest at zxid askedAt, or nil
 	askedAt   wire.Zxid
 	sender    *actor.PID            // sender of the message that is being handled
 	deferred  []envelope            // messages deferred behind records that are being applied in chunks, in order
 	queued    map[watch.ConnID]int  // number of deferred Requests, by connection
-	left      int                   // work budget left in this chunk
-	admission *admission.Controller // nil before the first Commit
+	left      int                   // how many more znode changes fit into the current chunk
+	admission *admission.Controller // detects contention between clients; nil before the first Commit
 	fanOut    supervise.Broadcast
 	largest   largest
 
-	reclaiming bool // a reclaim message is in the mailbox
+	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
 
 // waiter is an actor that is waiting for a zxid to be applied or checkpointed.
@@ -148,7 +148,8 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
 		t.HandleSessionMessage(m, t.connected)
 	case *ListSessions:
-		t.drains = nil // these went to the previous leader, and the session actors know that it was lost
+		// Pending Drain requests refer to zxids of the previous leader, and their senders know that it is gone.
+		t.drains = nil
 		t.respond(c, t.Sessions())
 	case *DigestAt:
 		t.onDigestAt(c, m)
@@ -183,7 +184,8 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 // remain.
 func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 	first := l.applied
-	if n := len(m.Records); first == 0 && n > 0 && len(m.Records[n-1].Auth) > 0 { // for contention detection, sampling the last record is enough
+	// Sampling the client of each batch's last record is enough to detect that several clients are active.
+	if n := len(m.Records); first == 0 && n > 0 && len(m.Records[n-1].Auth) > 0 {
 		if t.admission == nil {
 			t.admission = admission.ControllerOf(c.ActorSystem())
 		}
@@ -275,7 +277,7 @@ func (t *Tree) onReached(c actor.Context, m *responder.AwaitZxid) {
 	t.AnswerWhenApplied(m)
 }
 
-// drain answers the Drain requests whose zxid has been applied.
+// drain replies to the pending barriers (Drain requests) whose zxid has been applied.
 func (t *Tree) drain(c actor.Context) {
 	for len(t.drains) > 0 && t.drains[0].zxid <= t.o.Tree.AppliedZxid() {
 		c.Send(t.drains[0].pid, &Drained{})

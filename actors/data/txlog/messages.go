@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// Accepts. All messages except ReadEntries and Trim are executed in arrival order.
+// Accepts these messages. All except ReadEntries and Trim are executed in arrival order.
 type (
 	// Append asks for entries, in zxid order, to be written and synced. Sent by the leader or follower. Durable is sent
 	// to ReplyTo, and may answer several Appends.
@@ -65,11 +65,11 @@ type (
 type (
 	// Durable reports that every record up to Zxid is synced.
 	Durable struct{ Zxid wire.Zxid }
-	// AcceptedEpochSet is the reply to SetAcceptedEpoch.
+	// AcceptedEpochSet reports that the epoch from SetAcceptedEpoch is durable.
 	AcceptedEpochSet struct{ Epoch wire.Epoch }
-	// CurrentEpochSet is the reply to SetCurrentEpoch.
+	// CurrentEpochSet reports that the epoch from SetCurrentEpoch is durable.
 	CurrentEpochSet struct{ Epoch wire.Epoch }
-	// Flushed answers Flush.
+	// Flushed is the reply to Flush: the log's last zxid, epochs and flags, with all earlier writes durable.
 	Flushed struct {
 		AcceptedEpoch, CurrentEpoch wire.Epoch
 		LastZxid                    wire.Zxid
@@ -80,13 +80,13 @@ type (
 		Imported                    bool // all data is imported, and no leader has served it yet
 		UnverifiedImport            bool // the imported tree may differ from another server's at the same zxid
 	}
-	// Entries answers ReadEntries.
+	// Entries is the reply to ReadEntries: the log entries that a learner lacks.
 	Entries struct {
 		Peer    wire.ServerID
 		JoinID  peermsg.JoinID
 		Entries []schema.Entry
 		Trimmed bool  // the records were trimmed or are unreadable, so the learner needs a snapshot
-		Err     error // the read error, if they are unreadable
+		Err     error // the read error, if the records are unreadable
 	}
 )
 

@@ -60,7 +60,7 @@ type Log struct {
 	busy      *sync.WaitGroup // counts the goroutines that use the disk
 	tell      *actor.PID
 	queue     []schema.Entry
-	bytes     int  // bytes of data in queue
+	bytes     int  // total size of the entries that wait for the next write
 	slow      bool // the last write took slowWrite or longer
 	committed wire.Zxid
 	turn      supervise.BatchFlusher
@@ -157,8 +157,8 @@ func (l *Log) enter(m *SetCurrentEpoch) error {
 func (l *Log) position() *Flushed {
 	ends, err := l.disk.EpochEnds(0)
 	must(err)
-	// If the last trimmed record ends an older epoch, report it as that epoch's end. Omit it if EpochEnds has hit its
-	// limit, because the list would then seem to lack the epochs in between.
+	// The last trimmed record may be the last one of an older epoch. In that case, report it as that epoch's end,
+	// unless the list of epoch ends is at its size limit: the list would then seem to lack the epochs in between.
 	if low := l.disk.TrimmedZxid(); low > 0 && len(ends) < wal.MaxEpochEnds && (len(ends) == 0 || ends[len(ends)-1].Epoch() > low.Epoch()) {
 		ends = append(ends, low)
 	}

@@ -24,7 +24,7 @@ import (
 type write struct {
 	entries   []schema.Entry
 	committed wire.Zxid
-	order     wire.Zxid // the argument, if the call is not an Append
+	order     wire.Zxid // the zxid or epoch argument of a disk call other than Append
 	done      chan error
 }
 
@@ -86,7 +86,7 @@ type bench struct {
 	root   *actor.RootContext
 	log    *actor.PID
 	leader *actor.PID
-	told   chan any // messages of the actor to the leader and the parent
+	told   chan any // messages that the log actor has sent to the leader or to its parent
 }
 
 func newBench(t *testing.T) *bench {
@@ -111,7 +111,7 @@ func newBench(t *testing.T) *bench {
 	b.leader = b.root.Spawn(actor.PropsFromFunc(record))
 	b.log = wait.For(t, spawned)
 	t.Cleanup(func() {
-		_ = b.root.StopFuture(parent).Wait() // an error means that the test has already failed
+		_ = b.root.StopFuture(parent).Wait() // fails only if the test has already failed
 		sys.Shutdown()
 	})
 	return b
@@ -128,7 +128,7 @@ func (b *bench) append(committed wire.Zxid, zxids ...wire.Zxid) {
 // handled waits until the actor has handled all messages so far.
 func (b *bench) handled() {
 	b.Helper()
-	// A Trim goes through the same mailbox. This one removes nothing.
+	// Send a no-op Trim. When it reaches the fake disk, all earlier messages have been handled.
 	b.root.Send(b.log, &Trim{Below: 1})
 	w := wait.For(b.T, b.disk.trims)
 	w.done <- nil
@@ -150,7 +150,7 @@ func (b *bench) silent() {
 	}
 }
 
-// check compares the arguments of an Append.
+// check verifies the committed zxid and the entries that a disk write has received.
 func (w *write) check(t *testing.T, committed wire.Zxid, zxids ...wire.Zxid) {
 	t.Helper()
 	if w.committed != committed || len(w.entries) != len(zxids) {
@@ -191,7 +191,7 @@ func TestLog_GroupsAppendsThatArriveDuringAWrite(t *testing.T) {
 	b.durable(1)
 	second := wait.For(t, b.disk.writes)
 	second.check(t, 2, 2, 3, 4, 5, 6, 7)
-	b.append(7, 8) // during the second write
+	b.append(7, 8) // arrives while the second write is in progress
 	b.silent()
 	second.done <- nil
 	b.durable(7)
@@ -384,7 +384,7 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.JoinID != 5 {
 		t.Errorf("got %+v, want Trimmed without an error, for peer 2 and join 5", e)
 	}
-	send(&ReadEntries{Peer: 2, JoinID: 5, After: 3}) // fails, and the actor continues
+	send(&ReadEntries{Peer: 2, JoinID: 5, After: 3}) // this read fails, which must not stop the actor
 	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || !errors.Is(e.Err, persistence.ErrDamaged) {
 		t.Errorf("got %+v, want Trimmed with ErrDamaged", e)
 	}

@@ -39,7 +39,8 @@ func (s *ApacheDigest) leave(t *znode.Tree, txn *znode.Txn) {
 	s.total -= s.parts(t)
 }
 
-// enter adds the new digests of the znodes that leave subtracted, and calls OnDigest. s may be nil.
+// enter adds to the total the new digests of the znodes that a transaction has changed, and calls OnDigest. s may be
+// nil.
 func (s *ApacheDigest) enter(t *znode.Tree) {
 	if s == nil {
 		return

@@ -86,7 +86,7 @@ func (c *Responder) AnswerWhenApplied(m *AwaitZxid) {
 	c.answerReached()
 }
 
-// answerReached answers the waiting requests whose zxid has been applied.
+// answerReached answers the queued syncs, session revalidations and dry runs whose zxid has now been applied.
 func (c *Responder) answerReached() {
 	n := 0
 	for ; n < len(c.waiting) && c.waiting[n].Zxid <= c.tree.AppliedZxid(); n++ {

@@ -12,13 +12,14 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.commit(1, 1, create("/a", "x"))
-	r.ask(1, read(2, 1, watched("/a")), read(3, 5, get("/a"))) // the last one waits for writes that never come
+	// The second read waits for writes that are never committed.
+	r.ask(1, read(2, 1, watched("/a")), read(3, 5, get("/a")))
 	r.expect(1, "1@3 /a", `2@3 "x" v0`)
 	r.connect(3, 0x10)
 	r.expect(1, "ended: session moved to another connection")
 	old := &schema.Record{Zxid: r.zxid + 1, Op: wire.OpSetData, Session: 0x10, SessionGeneration: 1, Cxid: 9, Request: set("/a", "late")}
 	r.zxid++
-	r.Apply(old) // sent on the old connection
+	r.Apply(old) // a write that was sent on the superseded connection gets no reply
 	r.expect(1)
 	r.expect(3)
 	r.ask(1, read(4, 0, get("/a")))
@@ -73,7 +74,7 @@ func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
 		want ConnectVerdict
 	}{
 		{Connect{}, Accepted}, {Connect{LastZxidSeen: 1}, Accepted}, {Connect{LastZxidSeen: 2}, ClientAhead},
-		{Connect{LastZxidSeen: ^wire.Zxid(0)}, Accepted}, // the zxid is -1
+		{Connect{LastZxidSeen: ^wire.Zxid(0)}, Accepted}, // a last seen zxid of -1 is not ahead of the server
 		{Connect{Session: 0x10, Password: []byte("secret")}, Accepted},
 		{Connect{Session: 0x10, Password: []byte("wrong")}, WrongPassword},
 		{Connect{Session: 0x10}, WrongPassword},

@@ -17,7 +17,7 @@ type Audit func(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool)
 // auditor calls the Audit callback and counts quota refusals. It remembers which sessions were attached to this server
 // even after they disconnect, so that their last requests are audited too.
 type auditor struct {
-	tell    Audit                                       // nil if only quota refusals are counted
+	tell    Audit                                       // the audit callback; nil if only quota refusals are counted
 	here    map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
 	refused volumes                                     // writes of this server's clients that a quota has refused
 }
@@ -72,7 +72,8 @@ func (c *Responder) audited(r *schema.Record) *schema.Record {
 	marked := *r
 	marked.Auth = slices.Clone(r.Auth)
 	for i, id := range marked.Auth {
-		super := i > 0 && r.Auth[i-1].Scheme == "super" // the super identity directly precedes the super user's name
+		// In a list of identities, the super user's name follows the entry of the scheme "super".
+		super := i > 0 && r.Auth[i-1].Scheme == "super"
 		if id.Scheme == "digest" && !super && !c.tree.ACLMentions(id, znode.ConfigPath) {
 			marked.Auth[i].ID = authn.UserName(id) + UnverifiedSuffix
 		}
@@ -88,7 +89,7 @@ func (a *auditor) note(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 		a.refused.add(out.OverQuota, 0)
 	}
 	if a.tell != nil {
-		t, o := *txn, *out // copies, so that txn and out are not allocated when there is no audit
+		t, o := *txn, *out // pass copies, so that txn and out do not escape to the heap when auditing is off
 		a.tell(r, &t, &o, a.ofClientHere(r))
 	}
 	if txn.ClosesSession {

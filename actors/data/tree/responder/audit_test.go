@@ -37,7 +37,7 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	}
 	r.Detach(1)
 	order(cn.generation, set("/a", "x"))
-	order(cn.generation+1, set("/a", "y")) // from another server, to which the session has moved
+	order(cn.generation+1, set("/a", "y")) // a write from another server, to which the session has moved
 	order(0, &wire.CloseSession{})
 	expect("setData Ok true 1", "setData Ok false 1", "closeSession Ok false 0")
 	if len(r.audit.here) != 0 {

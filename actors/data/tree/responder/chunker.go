@@ -16,7 +16,7 @@ type chunker struct {
 	slice       int          // chunk size, in znodes; 0 disables chunking
 	incremental *incremental // the work in progress; nil if there is none
 	trials      []IncrementalDryRun
-	long        []LongRead // long reads that have not started
+	long        []LongRead // reads of many znodes that are waiting to start
 }
 
 // incremental is a large record that is being applied in chunks, so that reads are not blocked. Between chunks, reads
@@ -26,8 +26,8 @@ type incremental struct {
 	digest  uint64 // the tree's digest before the record
 	out     znode.Outcome
 	next    func() (struct{}, bool) // runs the next chunk; returns false when the record is complete
-	stop    func()                  // abandons the record
-	telling []*conn                 // connections with held-back events
+	stop    func()                  // aborts applying the record
+	telling []*conn                 // connections whose watch events are held back until the record is complete
 	held    []*conn                 // connections whose requests wait for the end of the record; see waitsForRecord
 }
 
@@ -59,15 +59,15 @@ func waitsForRecord(q wire.Request) bool {
 // method.
 func (ch *chunker) SetChunkSize(work int) { ch.slice = work }
 
-// TakeDryRuns returns the incremental dry runs that are due. For each, call BeginDryRun, and then RunNextChunk until it
-// is done.
+// TakeDryRuns removes and returns the queued dry runs that are large enough to be evaluated in chunks. For each, call
+// BeginDryRun, and then RunNextChunk until it is done.
 func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
 	due, ch.trials = ch.trials, nil
 	return due
 }
 
-// LongReads returns the long reads that are due. Each must run before the next record: call BeginRead, and then
-// RunNextChunk until it is done.
+// LongReads returns the queued reads that visit many znodes and can start now. Each must run before the next record is
+// applied: call BeginRead, and then RunNextChunk until it is done.
 func (ch *chunker) LongReads() (due []LongRead) {
 	if ch.incremental != nil {
 		return nil
@@ -76,10 +76,10 @@ func (ch *chunker) LongReads() (due []LongRead) {
 	return due
 }
 
-// HasDueLongReads reports whether long reads must run before the next record.
+// HasDueLongReads reports whether a read of many znodes is queued, and must run before the next record is applied.
 func (ch *chunker) HasDueLongReads() bool { return len(ch.long) > 0 && ch.incremental == nil }
 
-// HasLongRead reports whether any of these requests would be done in chunks.
+// HasLongRead reports whether any of these reads visits so many znodes that it would run in chunks.
 func (ch *chunker) HasLongRead(m *Requests) bool {
 	return slices.ContainsFunc(m.Items, func(it QueuedRequest) bool { return ch.effort(it.Request) > ch.slice })
 }
@@ -108,7 +108,7 @@ func (ch *chunker) effort(q wire.Request) (znodes int) {
 
 // EstimateChanges estimates how many znodes a record changes, at least 1.
 func (ch *chunker) EstimateChanges(r *schema.Record) int {
-	const leastOp = 24 // bytes of the shortest operation of a multi
+	const leastOp = 24 // size in bytes of the shortest possible operation in a multi
 	switch r.Op {
 	case wire.OpCloseSession:
 		return max(1, ch.tree.EphemeralCount(r.Session))
@@ -162,7 +162,8 @@ func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.YieldFunc) z
 	ch.incremental = s
 }
 
-// RunNextChunk runs the next chunk. When the record is complete, it returns the outcome and true.
+// RunNextChunk runs the next chunk of the large record, dry run or read in progress. After the last chunk, it returns
+// the outcome and true.
 func (ch *chunker) RunNextChunk() (out znode.Outcome, done bool) {
 	s := ch.incremental
 	if _, more := s.next(); more {

@@ -16,7 +16,7 @@ type connTable struct {
 	conns    map[watch.ConnID]*conn
 	attach   map[wire.SessionID]*conn // the connection that each session is attached to
 	touched  []*conn                  // connections that have output for the next flush
-	messages []message                // queued control messages; their connections need not have a session
+	messages []message                // queued control messages, also for connections without a session
 }
 
 // state is the state of a connection.
@@ -37,22 +37,22 @@ type conn struct {
 	auth       []wire.ID
 	local      bool // the session is a local session, which is not replicated
 	state      state
-	done       uint64    // number of its requests forwarded to the leader that have been answered
+	done       uint64    // how many of its writes and syncs have been answered
 	waiting    []pending // reads queued behind an earlier request that has not been answered
-	kept       kept      // events held back while a record is applied in chunks
+	kept       kept      // watch events held back while a large record is applied in chunks
 	forKeeper  bool      // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
 	allCodes   bool      // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
-	listing    bool      // a long read is in progress, and later requests wait for it
+	listing    bool      // a read of many znodes is in progress, and later requests wait for it
 	outgoing
 }
 
 // outgoing buffers a connection's output until the next Flush, which sends it in the order of these fields.
 type outgoing struct {
-	touched      bool // the connection is in connTable.touched
+	touched      bool // the connection is listed in connTable as having output to flush
 	sendAttached *Attached
 	out          []wire.Reply
-	replies      int // number of replies in out, as opposed to events
-	syncs        int // number of replies in out that answer a Sync or a DryRun
+	replies      int // how many entries of out are replies rather than watch events
+	syncs        int // how many entries of out answer a sync or a dry run
 	tried        bool
 	ended        *Ended
 }
@@ -63,8 +63,8 @@ type pending struct {
 	auth []wire.ID
 }
 
-// minFanOut is the minimum number of connections with output in one Flush for event-only deliveries to be marked with
-// Deliver.FanOut.
+// minFanOut is the number of connections that must have output in one Flush for it to count as a mass notification.
+// Deliveries that have only watch events are then marked with Deliver.FanOut.
 const minFanOut = 64
 
 // message is a queued control message and its destination connection, which need not have a session.
@@ -73,7 +73,7 @@ type message struct {
 	m    any
 }
 
-// flush implements Responder.Flush.
+// flush passes each connection's buffered replies, watch events and control messages to send.
 func (ct *connTable) flush(send func(watch.ConnID, any)) {
 	for i, cn := range ct.touched {
 		if cn.sendAttached != nil {

@@ -17,8 +17,8 @@ type notifier struct {
 	table     *connTable
 	chunker   *chunker
 	tally     *tally
-	fired     []watch.ConnID   // reused for the watchers of each event
-	last      *wire.WatchEvent // the body of the last event
+	fired     []watch.ConnID   // scratch buffer for the connections that an event notifies
+	last      *wire.WatchEvent // the most recent event's body, shared by all its watchers
 	announced wire.Features    // the Keeper feature flags that were last announced to ClickHouse clients
 }
 
@@ -134,7 +134,8 @@ func (nt *notifier) missed(cn *conn, path string, k watch.Kind) bool {
 	return missed
 }
 
-// announce fires the watches on virtual znodes whose content a record has changed.
+// announce fires the watches on ClickHouse Keeper's virtual znodes, such as /keeper/feature_flags, if a record has
+// changed their content.
 func (nt *notifier) announce(r *schema.Record) {
 	now, before := nt.view.features(), nt.announced
 	if r.Op == wire.OpChangeServers && now != 0 {

@@ -7,9 +7,10 @@ import "troupe/wire"
 const closeTogether = 2000
 
 type (
-	// SizeExpiryBatch asks how many of these expired sessions to close in the next batch. The answer is at least one.
+	// SizeExpiryBatch asks the tree how many of these expired sessions the leader should close in its next batch. The
+	// answer is at least one.
 	SizeExpiryBatch struct{ Sessions []wire.SessionID }
-	// ExpiryBatch answers SizeExpiryBatch.
+	// ExpiryBatch is the reply to SizeExpiryBatch: the number of expired sessions to close in the next batch.
 	ExpiryBatch struct{ Sessions int }
 )
 

@@ -20,7 +20,7 @@ type harness struct {
 	zxid       wire.Zxid
 	generation schema.SessionGeneration
 	sent       map[watch.ConnID][]string
-	flags      schema.RecordFlags // flags of the next records
+	flags      schema.RecordFlags // record flags that the harness sets on the records it commits
 }
 
 func newRig(t testing.TB) *harness {

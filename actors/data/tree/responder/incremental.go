@@ -10,14 +10,14 @@ import (
 // because that digest needs each record's znodes both before and after the change.
 func (c *Responder) CanApplyInChunks() bool { return c.sum == nil }
 
-// BeginChunkedApply starts applying a committed record in chunks of about slice znode changes. Call RunNextChunk until
-// it returns true. Meanwhile only HandleRequests, Connect, Detach, Authenticate and Flush may be called, and a
-// checkpoint may continue.
+// BeginChunkedApply starts applying a committed record in chunks, each with about the given number of znode changes.
+// Call RunNextChunk until it returns true. Meanwhile only HandleRequests, Connect, Detach, Authenticate and Flush may
+// be called, and a checkpoint may continue.
 func (c *Responder) BeginChunkedApply(r *schema.Record, slice int) {
 	c.begin(r, slice, func(pause znode.YieldFunc) znode.Outcome { return c.applyInChunks(r, pause) })
 }
 
-// BeginDryRun is like BeginChunkedApply, but evaluates a write without applying it.
+// BeginDryRun starts evaluating a large write in chunks, without applying it. The rules of BeginChunkedApply apply.
 func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
 	c.begin(&t.Record, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		c.dryRun(t.DryRun, pause)
@@ -26,7 +26,7 @@ func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
 	})
 }
 
-// BeginRead is like BeginChunkedApply, but answers a read that visits many znodes.
+// BeginRead starts answering a read of many znodes in chunks. The rules of BeginChunkedApply apply.
 func (c *Responder) BeginRead(l LongRead, slice int) {
 	c.begin(&schema.Record{}, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		cn := l.cn
@@ -70,7 +70,7 @@ func (c *Responder) applyInChunks(r *schema.Record, pause znode.YieldFunc) znode
 	return out
 }
 
-// endSlices finishes the chunked work, and answers the requests that waited for it.
+// endSlices cleans up after the last chunk of a large record or read, and answers the requests that waited for it.
 func (c *Responder) endSlices() {
 	held := c.incremental.held
 	c.incremental = nil

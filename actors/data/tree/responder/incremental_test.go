@@ -67,8 +67,8 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 	}
 }
 
-// inSlices applies a transaction in chunks, with random reads in between. It returns the reads that saw the state
-// before the transaction, and the others.
+// inSlices applies a transaction in chunks, and sends random reads between the chunks. It returns the reads that must
+// see the tree before the transaction, and those that had to wait until it was complete.
 func (r *harness) inSlices(rnd *rand.Rand, rec *schema.Record, xid wire.Xid) (first, later []ask) {
 	r.zxid++
 	r.BeginChunkedApply(rec, 1+rnd.Intn(3))

@@ -27,12 +27,12 @@ type (
 	Inspect struct {
 		Path string
 		Auth []wire.ID // identities of the user
-		// CheckKnownUser asks, in addition, whether any ACL has an entry for one of Auth.
+		// CheckKnownUser also asks whether the user is named in any ACL of the tree.
 		CheckKnownUser bool
-		// CheckReadAll asks, in addition, whether Auth may read all znodes.
+		// CheckReadAll also asks whether the user may read every znode.
 		CheckReadAll bool
 	}
-	// InspectResult answers Inspect. It contains the znode if Code is OK.
+	// InspectResult is the reply to an admin API request for a znode (Inspect). It contains the znode if Code is OK.
 	InspectResult struct {
 		Code        wire.ErrorCode
 		IsKnownUser bool

@@ -40,7 +40,8 @@ func (vw *view) features() wire.Features {
 	return all
 }
 
-// answered returns the content of a virtual znode, and reports whether it exists.
+// answered returns the content of one of ClickHouse Keeper's virtual znodes under /keeper, and reports whether it
+// exists.
 func (vw *view) answered(path string) (data string, there bool) {
 	all := vw.features()
 	switch path {

@@ -11,7 +11,7 @@ import (
 // clickHouseCodes maps the ZooKeeper error codes that ClickHouse does not know, and would report without a name, to
 // codes that it knows.
 var clickHouseCodes = map[wire.ErrorCode]wire.ErrorCode{
-	wire.QuotaExceeded:      wire.BadArguments, // ClickHouse retries after OutOfMemory, and a quota does not clear by itself
+	wire.QuotaExceeded:      wire.BadArguments, // not OutOfMemory, which ClickHouse would retry forever
 	wire.EphemeralOnLocal:   wire.BadArguments,
 	wire.ReconfigDisabled:   wire.Unimplemented, // Keeper answers a disabled reconfig with Unimplemented
 	wire.NewConfigNoQuorum:  wire.OperationTimeout,
@@ -39,7 +39,7 @@ func translateErrors(r *wire.Reply) {
 		return
 	}
 	if code, unknown := clickHouseCodes[m.Results[i].Err]; unknown {
-		results := slices.Clone(m.Results) // the audit log may still read the original results
+		results := slices.Clone(m.Results) // copy, because the audit log may still read the original results
 		results[i].Err = code
 		r.Body = &wire.MultiReply{Results: results}
 	}

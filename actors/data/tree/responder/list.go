@@ -118,7 +118,7 @@ func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, 
 	return wire.OK
 }
 
-// quick is the number of children that can be read for the cost of one znode change.
+// quick is a work ratio for chunked reads: reading this many children costs about as much as changing one znode.
 const quick = 4
 
 // listRecursive lists up to q.Limit descendants of a znode, breadth first. It skips the znodes that the client may not

@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// Messages to a Responder.
+// Messages that a Responder accepts from session actors and from the leader or follower.
 type (
 	// Connect asks whether a client may attach: this server must have applied the last zxid that the
 	// client has seen, and a session to be resumed (Session is not 0) must exist and have this
@@ -49,14 +49,14 @@ type (
 		Session    wire.SessionID
 		Generation schema.SessionGeneration
 	}
-	// ExpireLocalSession closes the connection of a local session that has expired.
+	// ExpireLocalSession closes the connection of an expired local session, which only this server knows.
 	ExpireLocalSession struct{ Session wire.SessionID }
 	// FindExpiredNodes asks for the containers and TTL nodes that have to be deleted; answered by ExpiredNodes.
 	FindExpiredNodes struct {
 		NowMillis        int64 // wall clock, milliseconds
 		Max              int   // largest number of nodes in the answer
 		NeverUsedMillis  int64 // milliseconds after which a container that never had a child is deleted; 0 for never
-		ContainerAgeBase int64 // the earliest time from which such a container's age counts; set by the Responder
+		ContainerAgeBase int64 // earliest time from which an unused container ages; set by the Responder
 	}
 )
 
@@ -97,28 +97,29 @@ func CanOvertakeWrites(m any) bool {
 	return false
 }
 
-// QueuedRequest is one item of a Requests message.
+// QueuedRequest is one read in a connection's batch (Requests), with what is needed to answer it in order.
 type QueuedRequest struct {
 	Xid             wire.Xid
 	PrecedingWrites uint64 // number of requests that the connection had sent to the leader before this one
 	Request         wire.Request
-	Preset          *PresetReply // set instead of Request if the reply is already known
+	Preset          *PresetReply // replaces Request if the reply is already known
 }
 
-// PresetReply is a reply that is already known, and only has to be sent in order.
+// PresetReply is a reply that needs no access to the tree, such as an authentication failure. It passes through the
+// Responder only so that it is sent in order with the connection's other replies.
 type PresetReply struct {
-	Zxid  wire.Zxid // for the reply's header; ZxidApplied for the last zxid applied
+	Zxid  wire.Zxid // zxid of the reply header; ZxidApplied selects the last applied zxid
 	Err   wire.ErrorCode
 	Body  wire.Body
 	Close bool // the connection ends after this reply
 }
 
-// ZxidApplied, in PresetReply.Zxid, stands for the last applied zxid.
+// ZxidApplied is a placeholder for PresetReply.Zxid. It is replaced by the last applied zxid when the reply is sent.
 const ZxidApplied = ^wire.Zxid(0) - 1
 
 // Messages to a connection.
 type (
-	// ConnectResult answers Connect and Revalidate.
+	// ConnectResult says whether a client may attach to its session. It is the reply to Connect and Revalidate.
 	ConnectResult struct {
 		ConnectVerdict ConnectVerdict
 		AppliedZxid    wire.Zxid // the last zxid that this server has applied
@@ -140,7 +141,8 @@ type (
 		ResourceUsage ResourceUsage // the connection's watches and ephemerals as of this delivery
 		FanOut        bool          // Replies has only watch events, and many other connections get events too
 	}
-	// NeedsProposal answers a DryRun whose write would change the tree.
+	// NeedsProposal is the reply to a DryRun whose write would change the tree. The connection must then send the write
+	// to the leader.
 	NeedsProposal struct{}
 	// Ended tells the connection to close after sending its pending output.
 	Ended struct {
@@ -161,7 +163,7 @@ const (
 	WrongPassword                              // the password does not match the session's
 )
 
-// Answers to a leader or follower, and to four-letter words.
+// Replies to the queries of a leader or follower, and to those of four-letter words.
 type (
 	// SessionList holds the ensemble's sessions and this server's connections.
 	SessionList struct {
@@ -173,13 +175,13 @@ type (
 		Zxid  wire.Zxid
 		Value uint64
 	}
-	// ExpiredNodes answers FindExpiredNodes.
+	// ExpiredNodes lists the containers and TTL nodes that have to be deleted. It is the reply to FindExpiredNodes.
 	ExpiredNodes struct{ Nodes []wire.DeleteContainer }
 	// TreeStats holds the tree's statistics for monitoring, and optionally lists of sessions, ephemerals and watches.
 	TreeStats struct {
 		Nodes, Ephemerals, Sessions     int
 		DataSize                        int64
-		Watchers, WatchedPaths, Watches int // excluding child watches, as in ZooKeeper
+		Watchers, WatchedPaths, Watches int // counts that exclude child watches, as in ZooKeeper
 		AllWatches                      int
 		AppliedZxid                     wire.Zxid
 		ClusterVersion                  uint8         // the active cluster version
@@ -189,7 +191,7 @@ type (
 		SkipACL                         bool                         // ACLs are not checked
 		Quotas                          map[string]znode.Quota       // quota limits and usage, by namespace
 		Reads, Writes                   map[string]SizeStats         // sizes of clients' reads and writes, by namespace
-		FiredWatches                    map[wire.EventType]SizeStats // watches that have fired, by event
+		FiredWatches                    map[wire.EventType]SizeStats // numbers of fired watches, by event type
 		WatchBytes                      int64                        // length of all watch events sent
 		SessionEphemerals               map[wire.SessionID][]string
 		SessionTimeouts                 map[wire.SessionID]int32 // session timeouts, in milliseconds

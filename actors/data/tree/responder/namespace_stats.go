@@ -23,7 +23,8 @@ func (v *SizeStats) add(bytes int) {
 // maxNamespaces is the number of namespaces with statistics of their own. All further ones share an entry.
 const maxNamespaces = 1000
 
-// otherNamespaces names the shared entry. It is not a valid znode name.
+// otherNamespaces is the key of the statistics entry that all namespaces beyond maxNamespaces share. It is not a valid
+// znode name.
 const otherNamespaces = "."
 
 // volumes holds statistics by namespace. A namespace is a child of the root with its subtree.
@@ -76,7 +77,7 @@ type tally struct {
 	watchBytes    int64
 }
 
-// event counts a change and the watches that it fires.
+// event updates the write and watch statistics for one znode change that has fired the given number of watches.
 func (t *tally) event(e *znode.Event, watches int) {
 	if e.Type == wire.EventNodeCreated || e.Type == wire.EventNodeDataChanged {
 		t.writes.add(e.Path, e.Bytes)

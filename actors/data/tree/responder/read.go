@@ -15,7 +15,7 @@ type reader struct {
 	view     *view
 	notifier *notifier
 	tally    *tally
-	shared   *sharedList // nil if there is none
+	shared   *sharedList // the cached reply to the last large list request, or nil
 }
 
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.
@@ -179,7 +179,8 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 // multiReadForKeeper answers ClickHouse Keeper's variant of multiRead. Unlike ZooKeeper's, it allows any read
 // operation, such as exists or a filtered list, and sets watches.
 func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
-	// A single result may have any size. maxBytes (encoded size) and maxWeight (memory) limit the sum of many results.
+	// These limits apply to the sum of a multiRead's results: maxBytes to their encoded size, and maxWeight to their
+	// memory. A single result may have any size.
 	const maxBytes, maxWeight = 32 * maxMultiRead, 4 * maxMultiRead
 	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}, ForKeeper: true}
 	bytes, weight := 0, 0

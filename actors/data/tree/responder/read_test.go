@@ -27,7 +27,7 @@ func TestWatch_EventPrecedesReplyThatShowsTheChange(t *testing.T) {
 	r.expect(1, "event 3 /a", "4@4 v1", `5@4 "x" v1`)
 	r.ask(2, read(2, 0, get("/a")))
 	r.expect(2, "event 3 /a", `2@4 "x" v1`)
-	r.commit(2, 3, set("/a", "y")) // the one-shot watches are used up
+	r.commit(2, 3, set("/a", "y")) // fires nothing, because the one-shot watches have already fired
 	r.expect(1)
 	r.expect(2, "3@5 v2")
 	r.commit(2, 4, create("/a/b", ""))
@@ -99,7 +99,7 @@ func TestWatch_NeedsPermissionToRead(t *testing.T) {
 	r.commit(2, 9, &wire.Delete{Path: "/p", Version: -1})
 	r.expect(2, "event 1 /p", "5@3 /p", "event 1 /p/open", "event 4 /p", "6@4 /p/open", "event 3 /p", "7@5 v1",
 		"event 2 /p/open", "event 4 /p", "8@6", "event 2 /p", "9@7")
-	r.expect(1, "event 1 /p/open", "event 2 /p/open") // everybody may read this node
+	r.expect(1, "event 1 /p/open", "event 2 /p/open") // both events are delivered, because this znode is world-readable
 	r.view.configSkipsACL = true                      // this server's skipACL is ignored while the leader checks ACLs
 	r.commit(2, 10, private("/p"))
 	r.commit(2, 11, &wire.Delete{Path: "/p", Version: -1})

@@ -12,7 +12,7 @@ import (
 type view struct {
 	tree           *znode.Tree
 	flags          schema.RecordFlags // flags of the last record, which come from the leader's configuration
-	configSkipsACL bool               // this server's configuration has skipACL, which applies only if the leader's does too
+	configSkipsACL bool               // zoo.cfg has skipACL, which applies only if the leader has it too
 	skipACL        bool               // this server does not check ACLs
 	config         string             // data of /zookeeper/config until a client writes it; "" to use the tree's data
 	began          int64              // when this server started serving, in Unix milliseconds
@@ -79,8 +79,8 @@ func (vw *view) data(path string, z *schema.Znode) []byte {
 	return ownCopy(z.Data)
 }
 
-// lists reports whether the znode is a /zookeeper/config that has never been written. Clients then see the membership
-// from this server's configuration file, whose addresses may differ between servers.
+// lists reports whether the znode is /zookeeper/config and has never been written. Clients then see the membership from
+// this server's configuration file, whose addresses may differ between servers.
 func (vw *view) lists(path string, z *schema.Znode) bool {
 	return vw.config != "" && path == znode.ConfigPath && z.Mzxid == 0
 }

@@ -12,7 +12,7 @@ type (
 	// SampleWatches requests estimated watch counts by path. It also requests the ACLs that restrict reading those
 	// paths and the ones in Paths.
 	SampleWatches struct{ Paths []string }
-	// WatchSample answers SampleWatches.
+	// WatchSample holds the estimated number of watches per path. It is the reply to SampleWatches.
 	WatchSample struct {
 		Watches         map[string]int          // number of watches by path; an estimate if there are more than maxSampled
 		RestrictiveACLs map[string][][]wire.ACL // the restrictive ACLs on each path and its ancestors
@@ -41,7 +41,7 @@ func (ins *inspector) SampleWatches(m *SampleWatches) *WatchSample {
 type (
 	// FindSession asks whether a session exists, either as a global session or as a local session of this server.
 	FindSession struct{ Session wire.SessionID }
-	// SessionFound answers FindSession.
+	// SessionFound reports whether the session that FindSession asked about exists.
 	SessionFound struct{ Exists bool }
 )
 

@@ -25,7 +25,7 @@ type Responder struct {
 	reader   *reader
 
 	waiting []AwaitZxid   // requests whose zxid has not been applied, in order
-	events  []znode.Event // reused for the events of each record
+	events  []znode.Event // scratch buffer for the watch events of each record
 	digests digests
 	audit   *auditor      // nil if records are not audited
 	sum     *ApacheDigest // nil unless the Apache-compatible digest is tracked
@@ -56,10 +56,10 @@ func (c *Responder) TrackApacheDigest(s *ApacheDigest) {
 // while that shows the configuration file's membership. Call it before any other method.
 func (c *Responder) SetServingSince(at int64) { c.view.began = at }
 
-// Tree returns the replica.
+// Tree returns this server's copy of the znode tree.
 func (c *Responder) Tree() *znode.Tree { return c.tree }
 
-// Connect returns whether a client may attach.
+// Connect validates a client's connect request: its last seen zxid, its session and its password.
 func (c *Responder) Connect(m *Connect) ConnectResult {
 	return ConnectResult{c.verdict(m), c.tree.AppliedZxid()}
 }
@@ -145,7 +145,8 @@ func (c *Responder) HandleRequests(m *Requests) {
 	}
 }
 
-// serve replies to a request that is no longer blocked, or queues it as a LongRead if it visits many znodes.
+// serve answers a read whose earlier writes and syncs have completed. A read of many znodes is queued as a LongRead
+// instead.
 func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
 	if it.Preset == nil {
 		if c.slice > 0 && c.effort(it.Request) > c.slice {

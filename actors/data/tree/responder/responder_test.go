@@ -138,7 +138,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	r.expect(1, "3@2 /a", "tried")
 	r.flags = schema.FlagExtendedTypes // the leader's configuration enables TTL nodes
 	try(4, &wire.Create{Kind: wire.OpCreateTTL, Path: "/ttl", ACL: wire.OpenACL, Mode: wire.ModeTTL, TTL: 1000}, 2)
-	r.expect(1, "tried") // without that flag, the TTL node would be refused
+	r.expect(1, "tried") // "tried" means that the write must be proposed; without the flag, it would have been refused
 	try(5, &wire.Multi{Ops: []wire.Request{create("/a/b", "x"), create("/a", "x")}}, 2)
 	if r.collect(); len(r.sent[1]) != 1 || r.sent[1][0] == "tried" {
 		t.Errorf("a multi that fails is answered by %q", r.sent[1])
@@ -198,13 +198,15 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	if done := r.CountAnswered(1); done != 1 {
 		t.Errorf("got %d answered requests, want 1", done)
 	}
-	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5}) // from the next epoch
+	// The client resends the sync to the next leader.
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5})
 	r.commit(2, 2, set("/a", "y"))
 	r.expect(1)
 	r.expect(2, "2@4 v1", "1@4 /a")
 	r.commit(2, 3, set("/a", "z"))
 	r.expect(1, "8@5 /a")
-	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 9, Path: "/a"}, 9}) // the next epoch begins before this zxid
+	// A new leader is elected before zxid 9 is reached.
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 9, Path: "/a"}, 9})
 	r.Sessions()
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 4, Path: "/a"}, 5})
 	r.expect(2, "3@5 v2", "4@5 /a")
@@ -229,7 +231,7 @@ func TestPresetReply_IsSentInOrder(t *testing.T) {
 	r.connect(2, 0x10)
 	r.ask(2, QueuedRequest{Xid: 1, Preset: &PresetReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))
 	r.expect(2, "1@0 AuthFailed", "ended: AuthFailed")
-	r.commit(0, 0, set("/a", "x")) // fires no watch: the read that would have set it came after the end of the connection
+	r.commit(0, 0, set("/a", "x")) // fires no watch, because the connection was closed before its read could set one
 	r.expect(2)
 }
 

@@ -5,8 +5,8 @@ import (
 	"troupe/cluster/sessions"
 )
 
-// Messages from the server's leader or follower about a connection that asks for a session, and the answers to the
-// connection.
+// Messages from the server's leader or follower that reject a connection's request for a session, and the messages that
+// pass the rejection on to the connection.
 type (
 	// RefuseSession reports that the requested session has expired or is being closed; answered by SessionGone.
 	RefuseSession struct{ Conn watch.ConnID }
@@ -29,7 +29,8 @@ type (
 	AnsweredCount struct{ Answered uint64 }
 )
 
-// MessageFor converts an answer of package sessions to the Responder's message, or returns nil if there is none.
+// MessageFor converts the session manager's answer to a client (sessions.Answer) into the equivalent message for a
+// Responder, or returns nil if there is none.
 func MessageFor(answer sessions.Answer) any {
 	switch a := answer.(type) {
 	case sessions.Attach:

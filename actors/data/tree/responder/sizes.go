@@ -8,7 +8,8 @@ type (
 		Cursor uint32
 		Max    int
 	}
-	// SubtreeSizes is the reply to MeasureSizes, with the results of znode.Tree.SubtreeSizes.
+	// SubtreeSizes is the reply to MeasureSizes: the number and size of znodes by parent path, and the cursor for the
+	// next request.
 	SubtreeSizes struct {
 		ByParent   map[string]znode.Size
 		NextCursor uint32

@@ -52,8 +52,8 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 	return d
 }
 
-// hiding returns, for each watched or ephemeral path in d, the ACLs on it and its ancestors that are not
-// world-readable.
+// hiding collects the ACLs that restrict who may see the watched and ephemeral paths in d. For each path, these are the
+// ACLs on it and its ancestors that are not world-readable.
 func (ins *inspector) hiding(d *TreeStats) map[string][][]wire.ACL {
 	all := make(map[string][][]wire.ACL)
 	note := func(path string) {

@@ -15,7 +15,8 @@ type acls struct {
 	bytes int // total size of all keys
 	key   []byte
 	most  int // maximum number of interned ACLs: maxLists, or fewer in tests
-	// last and lastList cache the slot of the most recently looked-up ACL, because the next ACL is often the same.
+	// last and lastList cache the most recently interned ACL and its slot, because consecutive znodes often have the
+	// same ACL.
 	last     uint16
 	lastList *[]wire.ACL
 	full     bool // the table has overflowed at least once
@@ -33,7 +34,8 @@ const (
 )
 
 // share interns an ACL, increments its reference count, and returns its slot; drop undoes that. If the table is full,
-// it returns the packed ACL instead, which is valid until the next call. The argument of is the slot to try first.
+// it returns the encoded ACL instead, which is valid until the next call. The second argument is a hint: the slot to
+// try first.
 func (a *acls) share(list *[]wire.ACL, of uint16) (place uint16, packed []byte) {
 	if int(of) < len(a.lists) && a.lists[of].list == list {
 		a.lists[of].uses++
@@ -66,7 +68,7 @@ func (a *acls) share(list *[]wire.ACL, of uint16) (place uint16, packed []byte) 
 	return place, nil
 }
 
-// of returns the ACL of a record.
+// of returns the ACL of the znode that is stored in r.
 func (a *acls) of(r record) *[]wire.ACL {
 	if r.flags()&ownACL == 0 {
 		return a.lists[r.acl()].list

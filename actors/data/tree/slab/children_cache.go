@@ -21,7 +21,7 @@ type listing struct {
 	names  []string
 	hashes []uint32 // hashes of the names, to find removed ones quickly
 	bytes  int      // length of all names that still exist
-	gone   []gone   // names removed since the list was last returned
+	gone   []gone   // names removed since the list was last returned to a caller
 }
 
 type gone struct {
@@ -69,7 +69,7 @@ func (s *Store) list(n NodeID) *listing {
 // dropRemoved replaces the list by a copy without the removed names. A name that was removed and added again occurs
 // twice; the copy keeps the later one.
 func (l *listing) dropRemoved() {
-	var some [1 << 10]bool // prefilter: the low bits of the removed names' hashes
+	var some [1 << 10]bool // a cheap filter, indexed by the low bits of the removed names' hashes
 	left := make(map[gone]int, len(l.gone))
 	for _, g := range l.gone {
 		some[g.hash%uint32(len(some))] = true

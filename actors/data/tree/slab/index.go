@@ -21,7 +21,7 @@ func chainOf(hash, n uint32) uint32 {
 
 func (s *Store) head(hash uint32) *NodeID { return s.index.heads.At(chainOf(hash, s.index.heads.n)) }
 
-// chain rehashes node n and its successors in the same hash chain.
+// chain reinserts node n and the rest of its hash chain into the index, each into the bucket of its hash.
 func (s *Store) chain(n NodeID) {
 	for n != 0 {
 		e := s.entry(n)
@@ -31,8 +31,8 @@ func (s *Store) chain(n NodeID) {
 	}
 }
 
-// linkTo returns the link that refers to a node: the head of its chain, or the chain field of the entry
-// before it.
+// linkTo returns the pointer to node n in its hash chain: either the bucket's head, or the chain field of the preceding
+// entry.
 func (s *Store) linkTo(n NodeID, hash uint32) *NodeID {
 	at := s.head(hash)
 	for *at != n {

@@ -24,8 +24,8 @@ type model struct {
 	nodes map[string]*schema.Znode // the expected znodes, by path
 	marks map[string]uint8
 	kids  map[string]int
-	held  [][2][]byte   // data that Value has returned, and copies
-	lists [][2][]string // lists that ChildNames has returned, and copies
+	held  [][2][]byte   // data slices that Value has returned, each with a copy to detect changes
+	lists [][2][]string // lists that ChildNames has returned, each with a copy to detect changes
 }
 
 func newModel(rnd *rand.Rand) *model {
@@ -55,8 +55,8 @@ func (m *model) acl() *[]wire.ACL {
 	return &list
 }
 
-// stamp randomizes the zxids, times and versions of z. It often keeps those of a new node, to cover both record
-// layouts.
+// stamp randomizes the zxids, times and versions of z. It often leaves them as in a newly created znode, which is
+// stored in a shorter layout, so that both layouts are tested.
 func (m *model) stamp(z *schema.Znode) {
 	zxid := wire.Zxid(m.rnd.Uint64())
 	if z.Czxid == 0 {

@@ -17,7 +17,7 @@ const (
 type place struct {
 	page   uint32
 	offset uint16
-	mark   uint8 // a tag set by Store.SetMark
+	mark   uint8 // the znode's dirty mark for checkpoints; see Store.SetMark
 }
 
 // page is append-only memory for records. Freed space is never reused, so replies may refer to names and data in a page
@@ -30,12 +30,12 @@ type page struct {
 // pages is the memory in which records are stored.
 type pages struct {
 	all   []page
-	spare []uint32 // unused indexes in all
+	spare []uint32 // free list: indexes of unused page slots
 	open  uint32   // the page that is being filled
 	next  uint32   // index at which the last search for a page to compact ended
 	size  int64    // bytes of all pages
 	live  int64    // bytes of all records in use
-	idle  int64    // garbage that is always tolerated: idleWaste, or less in tests
+	idle  int64    // bytes of garbage that never trigger compaction: idleWaste, or less in tests
 }
 
 // reserve allocates zeroed memory for a record.
@@ -91,8 +91,8 @@ func (p *pages) wasteful() bool {
 	return p.size-p.live > p.idle+p.size/wasteShare
 }
 
-// emptiest returns the page with the most garbage among the next candidates, which it visits round-robin. It returns
-// the open page if none has garbage.
+// emptiest picks the page to compact: the one with the most garbage among the next candidates, which it visits
+// round-robin. If none has garbage, it returns the page that is being filled.
 func (p *pages) emptiest() (at uint32) {
 	most := uint32(0)
 	for range min(compared, len(p.all)) {
@@ -110,7 +110,7 @@ func (p *pages) emptiest() (at uint32) {
 }
 
 // compact moves the live records out of one page if there is too much garbage, so that the page can be freed. placeOf
-// returns the location of the record with a given number, or nil.
+// returns the current location of the record with a given id, or nil.
 func (p *pages) compact(placeOf func(n uint32) *place) {
 	if !p.wasteful() {
 		return

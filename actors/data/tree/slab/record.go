@@ -7,7 +7,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// record is the stored form of a node's value and name. Everything but the name and the data may be
+// record is the encoded form of a znode's name and value in a slab page. All fields except the name and the data may be
 // changed in place.
 type record []byte
 
@@ -30,8 +30,8 @@ const (
 const (
 	kindMask = 3
 	noData   = 1 << (iota + 1) // the data is null, which clients can distinguish from empty
-	written                    // mzxid, mtime and version are stored, since they differ from those of a new node
-	rare                       // aversion, owner and the links of the owner's list are stored
+	written                    // the znode was modified after creation, so mzxid, mtime and version are stored
+	rare                       // the rarely used fields are stored: aversion, ephemeral owner and its list links
 	ownACL                     // the ACL is stored in the record itself instead of being interned
 )
 
@@ -101,8 +101,8 @@ func (r record) name() (name []byte, end int) {
 	return r[atName+size : end], end
 }
 
-// rareAt returns the offset of the optional fields aversion, owner and owner links, which exist if the rare flag is
-// set.
+// rareAt returns the offset of the rarely used fields: aversion, the ephemeral owner, and the links of the owner's
+// list. They exist only if the record's flags say so.
 func (r record) rareAt() int {
 	_, at := r.name()
 	if r.flags()&written != 0 {
@@ -123,7 +123,7 @@ func (r record) packedACL() (acl []byte, end int) {
 	return r[at+4 : end], end
 }
 
-// empty is data of length zero, as opposed to null.
+// empty is zero-length znode data, which clients can distinguish from null data.
 var empty = []byte{}
 
 // data returns the node's data without copying it. The returned bytes are immutable.
@@ -157,7 +157,8 @@ func (r record) value(z *schema.Znode) {
 	z.Data = r.data()
 }
 
-// setValue writes the fields that can be changed in place. The record must have the shape that z needs.
+// setValue overwrites the record's mutable fields with those of z. The record must already have all optional fields
+// that z needs.
 func (r record) setValue(z *schema.Znode) {
 	order.PutUint64(r[atCzxid:], uint64(z.Czxid))
 	order.PutUint64(r[atCtime:], uint64(z.Ctime))

@@ -1,8 +1,8 @@
 package slab
 
-// VisitSizes calls f with each node's parent directory and the size of its name and data. It starts at the cursor from,
-// and visits no more nodes than the argument most. It returns the cursor for the next call, or 0 at the end. If the
-// tree changes between calls, nodes may be skipped or repeated.
+// VisitSizes calls f with each node's parent directory and the size of its name and data. It starts at the given
+// cursor, and visits at most the given number of nodes. It returns the cursor for the next call, or 0 at the end. If
+// the tree changes between calls, nodes may be skipped or repeated.
 func (s *Store) VisitSizes(from NodeID, most int, f func(dir uint32, bytes int)) (next NodeID) {
 	n := max(from, Root)
 	for ; uint32(n) < s.nodes.n && most > 0; n, most = n+1, most-1 {
@@ -14,10 +14,10 @@ func (s *Store) VisitSizes(from NodeID, most int, f func(dir uint32, bytes int))
 	return n
 }
 
-// DirPath returns the path of the node whose children the directory dir holds.
+// DirPath returns the path of the znode that owns the directory (child list) with id dir.
 func (s *Store) DirPath(dir uint32) string {
 	if dir == 0 {
-		return "" // the root itself is in directory 0
+		return "" // directory 0 is a placeholder that contains only the root
 	}
 	return s.Path(s.dirs.At(dir).node)
 }

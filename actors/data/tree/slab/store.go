@@ -15,19 +15,20 @@ type NodeID uint32
 // Root is the NodeID of the root znode, which every Store contains.
 const Root NodeID = 1
 
-// entry links a node into the tree and the index, and says where its record is.
+// entry is a znode's slot in the node table. It links the znode into the tree and the hash index, and locates its
+// encoded value.
 type entry struct {
 	parent       uint32 // id of the directory that contains this node
 	hash         uint32 // hash of the parent directory's id and the node's name
-	chain        NodeID // the next node in the same chain of the index
-	before, next NodeID // siblings; the first child's before is the last child, and the last child's next is 0
+	chain        NodeID // the next node in the same hash bucket
+	before, next NodeID // siblings; the first child points back to the last, whose next is 0
 	dir          uint32 // id of the directory of this node's children; 0 if it never had a child
 	place
 }
 
 // directory holds a node's child list and child-related Stat fields. Its id is stable as long as the node exists.
 type directory struct {
-	node    NodeID // the owning node; 0 if this directory is unused, in which case first links the free list
+	node    NodeID // the parent of these children; 0 if unused, and then first links the free list
 	first   NodeID
 	count   uint32
 	creates int32
@@ -39,7 +40,7 @@ type directory struct {
 type Store struct {
 	nodes  PagedList[entry] // by NodeID
 	dirs   PagedList[directory]
-	unused uint32 // the first free directory
+	unused uint32 // head of the free list of directory ids
 	index  index
 	pages  pages
 	acls   acls
@@ -109,16 +110,17 @@ func (s *Store) Value(n NodeID) (z schema.Znode) {
 	return z
 }
 
-// Data returns the data of a node, as Value does.
+// Data returns a znode's data without copying it. The caller must not modify it.
 func (s *Store) Data(n NodeID) []byte { return s.record(s.entry(n)).data() }
 
-// ACL returns the ACL of a node, as Value does.
+// ACL returns a znode's ACL without copying it. The caller must not modify it.
 func (s *Store) ACL(n NodeID) *[]wire.ACL { return s.acls.of(s.record(s.entry(n))) }
 
-// Digest returns the digest that the node was stored with.
+// Digest returns the hash of a znode that was passed to Insert or Replace.
 func (s *Store) Digest(n NodeID) uint64 { return s.record(s.entry(n)).digest() }
 
-// Mark returns the tag that SetMark has stored for the node, or 0 for a new node.
+// Mark returns the tag that SetMark has stored for the node, or 0 for a new node. Package znode uses it as a dirty flag
+// for checkpoints.
 func (s *Store) Mark(n NodeID) uint8       { return s.entry(n).mark }
 func (s *Store) SetMark(n NodeID, m uint8) { s.entry(n).mark = m }
 
@@ -187,7 +189,7 @@ func (s *Store) HasPath(n NodeID, path string) bool {
 
 func (s *Store) parent(n NodeID) NodeID { return s.dirs.At(s.entry(n).parent).node }
 
-// Insert adds a child to a node, which must not have one of that name.
+// Insert adds a child to a parent node, which must not have a child of that name yet.
 func (s *Store) Insert(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
 	n := s.InsertUnindexed(below, name, z, digest)
 	s.enter(n)

@@ -7,13 +7,13 @@ import "hash/maphash"
 type StringTable struct {
 	all    PagedList[text] // indexed by id
 	unused uint32          // head of the free list of ids
-	// heads has the first string of each hash chain. Like a Store's index it uses linear hashing, so it grows without a
-	// pause, by four bytes per string.
+	// heads holds the id of the first string in each hash bucket. The table uses linear hashing, so it grows one bucket
+	// at a time (four bytes per string), without a rehashing pause.
 	heads  PagedList[uint32]
 	pages  pages
 	seed   maphash.Seed
 	count  int
-	narrow uint32 // bits of the hashes to ignore, so that tests get collisions
+	narrow uint32 // mask of hash bits to ignore, with which tests force collisions
 }
 
 type text struct {
@@ -48,7 +48,7 @@ func (t *StringTable) hash(s string) uint32 { return uint32(maphash.String(t.see
 
 func (t *StringTable) head(hash uint32) *uint32 { return t.heads.At(chainOf(hash, t.heads.n)) }
 
-// chain rehashes string n and the rest of its chain.
+// chain reinserts string n and the rest of its hash chain, each into the bucket of its hash.
 func (t *StringTable) chain(n uint32) {
 	for n != 0 {
 		e := t.all.At(n)
@@ -58,7 +58,7 @@ func (t *StringTable) chain(n uint32) {
 	}
 }
 
-// split adds a hash chain, and moves a part of another chain to it.
+// split grows the hash table by one bucket, and redistributes the strings of one existing bucket (linear hashing).
 func (t *StringTable) split() {
 	chains := t.heads.n
 	from := t.heads.At(chainOf(chains, chains))

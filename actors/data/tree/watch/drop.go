@@ -1,11 +1,11 @@
 package watch
 
 const (
-	// reclaimStep is how many watches RemoveConn or Reclaim removes at a time: about a millisecond of work.
+	// reclaimStep is how many watches of closed connections are freed in one batch: about a millisecond of work.
 	reclaimStep = 2048
-	// An index reuses its slots, but frees their memory only when it is empty. So a table with at least minRebuild
-	// slots is rebuilt when RemoveConn leaves it mostly empty, unless more than maxRebuild watches would have to be
-	// copied.
+	// A watch index reuses freed slots, but releases their memory only when it is empty. So a table with at least
+	// minRebuild slots is rebuilt when closing a connection leaves it mostly empty, unless more than maxRebuild watches
+	// would have to be copied.
 	minRebuild, maxRebuild = 1 << 14, 1 << 18
 )
 

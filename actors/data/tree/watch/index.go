@@ -4,14 +4,14 @@ import "troupe/actors/data/tree/slab"
 
 // index holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
 type index struct {
-	paths   slab.StringTable      // interned paths; each path's Value is the id of its first watch
+	paths   slab.StringTable      // interned paths; the value of each is the id of its first watch
 	watches slab.PagedList[watch] // indexed by watch id, starting at 1
 	slots   uint32                // the highest watch id allocated so far
 	free    uint32                // head of the free list, which is linked through next
 	count   int
 }
 
-// watch is an entry of an index. In a free slot, path is 0.
+// watch is one connection's watch on one path, and an element of that path's linked list. In a free slot, path is 0.
 type watch struct {
 	watcher, path uint32
 	prev, next    uint32

@@ -38,15 +38,15 @@ const watchBytes = 72
 type Table struct {
 	indexes     [kinds]index
 	byConn      map[ConnID]*watcher
-	byNumber    []*watcher // by watcher id, including dropped watchers; nil at freeNumbers
+	byNumber    []*watcher // indexed by watcher id, including closed connections; nil for free ids
 	freeNumbers []uint32
 	dropped     []*watcher // watchers of closed connections that wait for Reclaim
-	added       int        // watches added since the last Reclaim, while dropped was not empty
-	live        int        // entries of all indexes, without those of dropped watchers
+	added       int        // watches added since the last Reclaim; sizes the next batch
+	live        int        // number of watches in all indexes, excluding those of closed connections
 
-	nodes, children int // sums of watcher.nodes and watcher.children over all open connections
-	nodeWatchers    int // number of watchers with at least one watch of nodeKinds
-	nodePaths       int // distinct paths in the indexes of nodeKinds
+	nodes, children int // totals of data and child watches over all open connections
+	nodeWatchers    int // number of connections with at least one data or persistent watch
+	nodePaths       int // number of distinct paths with a data or persistent watch
 }
 
 // NewTable returns an empty table.
@@ -100,12 +100,13 @@ func (t *Table) hasAny(w *watcher, path string, some []Kind) bool {
 	return slices.ContainsFunc(some, func(k Kind) bool { return t.find(w, path, k) != 0 })
 }
 
-// watchedByOtherKind reports whether any connection has a watch on path whose kind is in nodeKinds and is not k.
+// watchedByOtherKind reports whether any connection has a data, persistent or recursive watch on path, ignoring watches
+// of kind k.
 func (t *Table) watchedByOtherKind(path string, k Kind) bool {
 	return slices.ContainsFunc(nodeKinds, func(other Kind) bool { return other != k && t.indexes[other].paths.Find(path) != 0 })
 }
 
-// account counts a watch that is about to be added (sign 1), or has been removed (sign -1).
+// account updates the watch counters for a watch that is about to be added (sign 1), or has been removed (sign -1).
 func (t *Table) account(w *watcher, path string, k Kind, sign int) {
 	change := func(group []Kind) int {
 		others := func(other Kind) bool { return other != k && t.find(w, path, other) != 0 }

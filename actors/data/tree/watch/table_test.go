@@ -78,7 +78,7 @@ func (m model) drop(w ConnID) {
 	maps.DeleteFunc(m, func(k key, _ bool) bool { return k.w == w })
 }
 
-// onNodes returns the watched nodes with their watchers, without watches that are only on children.
+// onNodes returns the model's (connection, path) pairs, ignoring child watches.
 func (m model) onNodes() map[key]bool {
 	pairs := map[key]bool{}
 	for k := range m {

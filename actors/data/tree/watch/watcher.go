@@ -8,7 +8,8 @@ type watcher struct {
 	number  uint32
 	dropped bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
 	byKind  [kinds]watchSet
-	// nodes and children count the paths that the connection watches with one of nodeKinds, and with one of childKinds.
+	// nodes and children count the paths on which the connection watches the znode itself, and its children. A
+	// persistent watch counts in both.
 	nodes, children int
 	bytes           int64
 }
@@ -16,7 +17,7 @@ type watcher struct {
 // watchSet is a connection's watches of one kind.
 type watchSet struct {
 	paths map[uint32]uint32 // maps a path id to a watch id
-	peak  int               // the most entries that paths has had
+	peak  int               // the largest size that the map has had
 }
 
 // minShrink is the minimum peak size at which a watchSet is worth shrinking.
@@ -39,7 +40,7 @@ func (s *watchSet) shrink() {
 	}
 }
 
-// len returns the number of the connection's entries in all indexes.
+// len returns the number of the connection's watches of all kinds.
 func (w *watcher) len() (n int) {
 	for k := range w.byKind {
 		n += len(w.byKind[k].paths)

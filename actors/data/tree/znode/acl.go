@@ -52,7 +52,8 @@ func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
 
 func isIPv6(a wire.ACL) bool { return a.ID.Scheme == "ip" && strings.Contains(a.ID.ID, ":") }
 
-// fixACL validates a client's ACL, expands the auth scheme to the client's identities, and drops duplicates.
+// fixACL validates a client's ACL, expands the auth scheme to the client's identities, and drops duplicates, like
+// ZooKeeper's fixupACL.
 func fixACL(acl []wire.ACL, auth []wire.ID, allowed schemes) ([]wire.ACL, wire.ErrorCode) {
 	if len(acl) == 0 {
 		return nil, wire.InvalidACL

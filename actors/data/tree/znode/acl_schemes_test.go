@@ -48,7 +48,7 @@ func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{id("sasl", "super")}
 	w.ok(set("/a", "x"))
-	w.clusterVersion = rulesLogin - 1 // an earlier record is refused, as earlier releases refused it
+	w.clusterVersion = rulesLogin - 1 // records of an earlier cluster version are still refused
 	w.fails(wire.NoAuth, set("/a", "x"))
 }
 
@@ -66,7 +66,7 @@ func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{other.ID}
 	w.ok(set("/a", "x"))
-	w.clusterVersion = rulesAltName - 1 // earlier releases refuse such names
+	w.clusterVersion = rulesAltName - 1 // older cluster versions refuse alternative names in ACLs
 	w.fails(wire.InvalidACL, createACL("/b", other))
 }
 
@@ -80,6 +80,6 @@ func TestTree_DisabledDigestSchemeIsRefusedInACLs(t *testing.T) {
 	w.flags |= schema.FlagNoDigest
 	w.fails(wire.InvalidACL, createACL("/c", bob))
 	w.fails(wire.InvalidACL, createACL("/c", mine))
-	w.clusterVersion = rulesNoDigest - 1 // earlier releases accept it
+	w.clusterVersion = rulesNoDigest - 1 // older cluster versions accept digest ACLs regardless
 	w.ok(createACL("/c", bob))
 }

@@ -67,7 +67,7 @@ func TestFixACL_ExpandsAuthAndDropsDuplicates(t *testing.T) {
 	}
 }
 
-// The cost is about linear in the number of entries. A request may hold 45,000.
+// Validating an ACL takes time about linear in its number of entries, of which a request may hold 45,000.
 func TestFixACL_CostIsLinear(t *testing.T) {
 	cost := func(n int) time.Duration {
 		acl := make([]wire.ACL, n)

@@ -6,13 +6,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// ChangeKind says what a Change does.
+// ChangeKind says whether a Change creates, updates or deletes a znode.
 type ChangeKind uint8
 
 // The kinds of changes.
 const (
-	ChangePut    ChangeKind = iota // replace a value without an event: ACLs, parents, quota counts
-	Set                            // replace a value because its data was set
+	ChangePut    ChangeKind = iota // replace a znode's value without firing a watch: ACLs, parents, quota usage
+	Set                            // replace a znode's value because of setData, which fires watches
 	ChangeInsert                   // create a node
 	Remove                         // delete a node
 )
@@ -30,7 +30,7 @@ type Change struct {
 type Txn struct {
 	Changes       []Change
 	OpenedSession *schema.Session // the session to create, under the record's session id; nil if none
-	ClosesSession bool            // the record's session is removed; Changes removes its ephemerals
+	ClosesSession bool            // the record's session ends; its ephemerals are among the removals
 	// DeferredRemovals are znodes to remove after Changes. Only EvaluateIncrementally sets them, and only
 	// ApplyTxnIncrementally removes them: a million Changes would take too much memory.
 	DeferredRemovals []string

@@ -14,16 +14,17 @@ import (
 // dirtySet tracks the nodes and sessions changed since the last checkpoint began, and those that a running checkpoint
 // has yet to capture. Each node's mark says which list it is in, so marking it dirty needs no search.
 type dirtySet struct {
-	mark                 uint8    // mark (1 or 2) of the entries in nodes; those in pending have the other mark
-	nodes, pending       []change // in the order of changes; a node that was removed and created again appears twice
-	captured             int      // number of entries in pending that have been captured
+	mark                 uint8    // the dirty mark (1 or 2) of znodes changed since the last checkpoint began
+	nodes, pending       []change // changed znodes, in order: for the next checkpoint, and for the running one
+	captured             int      // how many of the pending znodes the running checkpoint has captured
 	sessions, pendingSes map[wire.SessionID]struct{}
 	taking               *Snapshot
 	values               []capture // the values captured so far for the snapshot in progress
 }
 
-// marks is the sum of the two dirty marks, so marks - m is the opposite of mark m. A clean node has mark 0. The marks 1
-// and 2 swap meanings at each checkpoint: one means changed since it began, and the other means not captured yet.
+// marks is the sum of the two dirty marks, 1 and 2, so that subtracting one mark gives the other. One mark means that a
+// znode has changed since the current checkpoint began. The other means that this checkpoint has yet to capture the
+// znode. The two swap meanings at each checkpoint. A clean znode has mark 0.
 const marks = 1 + 2
 
 // Snapshot holds the values, as of one zxid, of all nodes and sessions changed since the previous snapshot. The values
@@ -198,7 +199,7 @@ func (l *Loader) parent(path, parentPath string) slab.NodeID {
 	if last >= 0 && last < len(l.prefixes) && len(l.prefixes[last].path) == len(parentPath) {
 		return l.prefixes[last].n
 	}
-	return l.t.find(parentPath) // only built-in nodes are found here
+	return l.t.find(parentPath) // the parent was not loaded, so it can only be a built-in znode
 }
 
 // AddSession adds a session.

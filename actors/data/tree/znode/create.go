@@ -101,7 +101,7 @@ func (e *evaluation) newNode(q *wire.Create, acl []wire.ACL) *schema.Znode {
 	z := &schema.Znode{Data: q.Data, ACL: &acl, Czxid: r.Zxid, Mzxid: r.Zxid, Pzxid: r.Zxid,
 		Ctime: r.Time, Mtime: r.Time}
 	switch {
-	case q.Kind == wire.OpCreateContainer, // the opcode overrides the mode
+	case q.Kind == wire.OpCreateContainer, // the opcode createContainer overrides the create mode
 		q.Kind == wire.OpCreateIfNotExists && q.Mode == wire.ModeContainer:
 		z.Kind = wire.Container
 	case q.IsEphemeral():

@@ -200,7 +200,7 @@ func TestCreate_CopiesData(t *testing.T) {
 	data := []byte("abc")
 	w.ok(&wire.Create{Kind: wire.OpCreate, Path: "/a", Data: data, ACL: wire.OpenACL},
 		create("/b"), &wire.SetData{Path: "/b", Data: data, Version: -1})
-	clear(data) // as when the buffer of a request is used again
+	clear(data) // simulates the reuse of the request's buffer
 	if w.data("/a") != "abc" || w.data("/b") != "abc" {
 		t.Errorf("data = %q, %q, want abc in both", w.data("/a"), w.data("/b"))
 	}

@@ -46,14 +46,14 @@ type evaluation struct {
 	rec       *schema.Record
 	changes   []Change
 	refused   string              // the path whose write exceeded a quota
-	grown     int                 // net bytes added by the operations so far; see grow
-	removal   int                 // temporary memory of recursive removals; see subtreePaths
-	overlay   map[string]overlaid // nil if there is one operation only, and no quota to update
+	grown     int                 // net memory in bytes that the record's operations have added so far
+	removal   int                 // temporary memory in bytes that its recursive removals need
+	overlay   map[string]overlaid // znodes as changed so far; nil for a single operation without quotas
 	added     map[string]names    // names of the created znodes by parent path; nil unless a removeRecursive needs them
-	gone      []string            // see Txn.DeferredRemovals
-	idle      []int               // see Txn.NoOps
-	addsQuota bool                // an operation so far has created quota limits
-	pause     YieldFunc           // nil: the record is evaluated in one step
+	gone      []string            // paths to remove later; becomes Txn.DeferredRemovals
+	idle      []int               // operations that changed nothing; becomes Txn.NoOps
+	addsQuota bool                // an earlier operation of the record has created a quota
+	pause     YieldFunc           // lets reads run between steps; nil to evaluate in one step
 }
 
 type names map[string]struct{}
@@ -73,7 +73,8 @@ func (t *Tree) EvaluateIncrementally(r *schema.Record, pause YieldFunc) (txn Txn
 	return evaluate(t, r, pause)
 }
 
-// Aborted is the panic value with which a YieldFunc cancels the record.
+// Aborted is the value with which a YieldFunc panics in order to cancel the incremental evaluation or application of a
+// record.
 type Aborted struct{}
 
 func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) {
@@ -109,7 +110,8 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	if c, ok := req.(*wire.CreateSession); ok {
 		return Txn{OpenedSession: &schema.Session{Timeout: c.Timeout, Password: bytes.Clone(c.Password)}}, Outcome{}
 	}
-	const checked = schema.FlagRelayed | schema.FlagLocal // the session was validated by the Apache leader, or by the client's server
+	// With these flags, the Apache leader or the client's own server has already validated the session.
+	const checked = schema.FlagRelayed | schema.FlagLocal
 	if r.Session != 0 && r.Flags&checked == 0 && !v.HasSession(r.Session) {
 		return Txn{}, Outcome{Err: wire.SessionExpired}
 	}
@@ -117,7 +119,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 		return e.multi(m)
 	}
 	if v.HasQuotas() {
-		e.overlay = make(map[string]overlaid) // the operation may change the quota's own stats node
+		e.overlay = make(map[string]overlaid) // needed because the operation may change the quota's own stats znode
 	}
 	body, code := e.operation(req)
 	if code != wire.OK {
@@ -169,7 +171,7 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 		return Txn{}, malformed
 	}
 	if e.rec.ClusterVersion < schema.ClusterVersionRestore && slices.ContainsFunc(m.Ops, isRestoreOp) {
-		return Txn{}, malformed // match earlier releases, which cannot decode these operations
+		return Txn{}, malformed // fail like older releases, which cannot decode these operations
 	}
 	if slices.ContainsFunc(m.Ops, func(op wire.Request) bool { return op.Op() == wire.OpRemoveRecursive }) {
 		e.added = make(map[string]names)
@@ -271,7 +273,7 @@ func resultType(op wire.OpCode) wire.OpCode {
 }
 
 func (e *evaluation) closeSession() (Txn, Outcome) {
-	e.overlay = make(map[string]overlaid) // ephemerals may share a parent
+	e.overlay = make(map[string]overlaid) // needed because several ephemerals may update the same parent
 	paths := e.ephemerals()
 	if e.pause != nil && !e.view.HasQuotas() {
 		return Txn{DeferredRemovals: paths, ClosesSession: true}, Outcome{}
@@ -293,7 +295,8 @@ func (e *evaluation) ephemerals() []string {
 	return e.view.Ephemerals(e.rec.Session)
 }
 
-// yieldOnce counts one unit of work in an incremental evaluation.
+// yieldOnce reports one unit of work to the YieldFunc, if there is one, so that reads can be served during a long
+// evaluation.
 func (e *evaluation) yieldOnce() {
 	if e.pause != nil {
 		e.pause(1)

@@ -11,7 +11,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// fixture is a tree under test, and the fields of its next record.
+// fixture holds a tree under test, and the session, identities and flags with which it builds the next record.
 type fixture struct {
 	testing.TB
 	tree           *Tree
@@ -21,7 +21,7 @@ type fixture struct {
 	auth           []wire.ID
 	flags          schema.RecordFlags
 	clusterVersion uint8
-	events         []Event // of the last record
+	events         []Event // watch events that the last record has caused
 }
 
 const testSession wire.SessionID = 0x77
@@ -135,7 +135,7 @@ func (w *fixture) as(id wire.ID, do func()) {
 	do()
 }
 
-// Short forms of requests.
+// Constructors for the requests that these tests use.
 func create(path string) *wire.Create {
 	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte{}, ACL: wire.OpenACL}
 }

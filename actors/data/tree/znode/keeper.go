@@ -12,7 +12,7 @@ import (
 // shadowed (hidden from clients), because they could announce another server's features.
 const virtualRoot = "/keeper"
 
-// The virtual paths.
+// The paths of ClickHouse Keeper's virtual znodes, whose content the server generates.
 const (
 	FeaturesPath       = wire.FeaturesPath
 	APIVersionPath     = virtualRoot + "/api_version"
@@ -24,7 +24,7 @@ const (
 // VirtualPaths lists the paths below /keeper whose content the server generates.
 var VirtualPaths = []string{FeaturesPath, APIVersionPath, MaxRequestSizePath, MembersPath, AvailabilityPath}
 
-// IsVirtual reports whether the server generates the content of a path.
+// IsVirtual reports whether a path is one of ClickHouse Keeper's virtual znodes, whose content the server generates.
 func IsVirtual(path string) bool {
 	if !strings.HasPrefix(path, virtualRoot+"/") {
 		return false
@@ -94,7 +94,7 @@ func (e *evaluation) removeShadowed(path string, children int) bool {
 
 // keeperOp evaluates one of ClickHouse Keeper's additional operations.
 func (e *evaluation) keeperOp(req wire.Request) wire.ErrorCode {
-	if e.rec.ClusterVersion < schema.ClusterVersionKeeper { // servers of earlier releases cannot decode it
+	if e.rec.ClusterVersion < schema.ClusterVersionKeeper { // older releases cannot decode Keeper's operations
 		return wire.Unimplemented
 	}
 	switch q := req.(type) {

@@ -29,7 +29,7 @@ func TestDelete_OrderOfChecks(t *testing.T) {
 	} {
 		w.fails(c.want, &wire.Delete{Path: c.path, Version: c.version})
 	}
-	// The node's own ACL does not matter.
+	// Delete is checked against the parent's ACL, not the znode's own.
 	w.ok(createACL("/p/mine", anyone(0)), &wire.Delete{Path: "/p/mine", Version: 0})
 	w.gone("/p/mine")
 }
@@ -110,7 +110,7 @@ func TestDeleteContainer_OnlyIfUnchanged(t *testing.T) {
 	w.fails(wire.BadArguments, seen("/c")) // a client may not send this operation
 	w.session = 0
 	w.fails(wire.NoNode, &wire.DeleteContainer{Path: "/none"})
-	w.fails(wire.BadArguments, &wire.DeleteContainer{Path: ""}) // the root is no container
+	w.fails(wire.BadArguments, &wire.DeleteContainer{Path: ""}) // the root is not a container
 	w.fails(wire.BadArguments, seen("/plain"))
 	w.fails(wire.BadArguments, seen("/eph"))
 	w.fails(wire.BadArguments, seen("/zookeeper"))

@@ -23,7 +23,7 @@ type pathCache struct {
 }
 
 type found struct {
-	hash uint32 // the highest bits of the path's hash
+	hash uint32 // the high bits of the path's hash, to reject most mismatches cheaply
 	n    slab.NodeID
 }
 

@@ -17,15 +17,15 @@ type YieldFunc func(work int)
 type preImage struct {
 	nodes map[string]oldNode       // the znodes changed so far, by path
 	lists map[string]*childChanges // the changed lists of children, by the parent's path
-	fired int32                    // number of events so far
+	fired int32                    // number of watch events that the record has fired so far
 }
 
 // oldNode is a znode as it was before the record.
 type oldNode struct {
-	z        *schema.Znode // nil: it did not exist
+	z        *schema.Znode // nil if the znode did not exist before the record
 	children int32
-	data     MissedEvent // the first event for watches on the znode
-	child    MissedEvent // the first event for watches on its children
+	data     MissedEvent // the record's first event that fires data watches on the znode
+	child    MissedEvent // the record's first event that fires child watches on the znode
 }
 
 // MissedEvent is a watch event that a partly applied record has already fired. At is its position among the record's
@@ -39,7 +39,7 @@ type MissedEvent struct {
 // childChanges tracks how the record has changed a znode's children so far.
 type childChanges struct {
 	removed []string
-	added   map[string]struct{} // includes children that were removed again
+	added   map[string]struct{} // names of added children, even if they were removed again
 	names   []string            // the children before the record, computed on first use
 	bytes   int
 	listed  bool
@@ -130,7 +130,7 @@ func (b *preImage) children(t *Tree, path string) (names []string, bytes int, ok
 
 func (l *childChanges) list(b *preImage, t *Tree, path string) {
 	if w, ok := b.nodes[path]; ok && w.z == nil {
-		return // the record has created the znode
+		return // the znode did not exist before the record, so it had no children
 	}
 	if n := t.find(path); n != 0 {
 		l.names, l.bytes = t.nodes.ChildNames(n)
@@ -170,7 +170,7 @@ func (b *preImage) ephemerals(id wire.SessionID, paths []string) []string {
 	return paths
 }
 
-// performSaving applies a change after saving its pre-image.
+// performSaving applies one change of a large record, after saving the znode's old value for concurrent readers.
 func (t *Tree) performSaving(c *Change, tell func(*Event)) {
 	t.savePreImage(c)
 	var buf [2]Event
@@ -180,8 +180,8 @@ func (t *Tree) performSaving(c *Change, tell func(*Event)) {
 	}
 }
 
-// ApplyTxnIncrementally is ApplyTxn for a Txn with many changes. It calls pause between changes, and tell for each
-// event. Until it returns, readers see the tree as it was before the record.
+// ApplyTxnIncrementally is like ApplyTxn, for a Txn with many changes. It calls pause between changes, and passes each
+// watch event to the last argument. Until it returns, readers see the tree as it was before the record.
 func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, tell func(*Event)) {
 	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {

@@ -30,7 +30,7 @@ func quotaOf(path string, lookup func(string) (*schema.Znode, int)) (quota strin
 			end = len(full)
 		}
 		if z, _ := lookup(full[:end]); z == nil {
-			break // no path further down can have a quota
+			break // this prefix has no quota znode, so no longer prefix has one
 		}
 		if z, _ := lookup(full[:end] + limitsName); z != nil {
 			quota = path[:end-len(quotaPath)]
@@ -106,7 +106,8 @@ func (e *evaluation) fillStats(path string, z *schema.Znode) {
 	of := strings.TrimSuffix(path[len(quotaPath):], statsName)
 	u := newUsage()
 	u.count, u.bytes = e.currentUsage(of)
-	if strings.HasPrefix(path, of+"/") { // the stats node is inside the quota's subtree, so it counts, with the client's data
+	// The new stats znode lies inside the subtree that it measures, so count it too.
+	if strings.HasPrefix(path, of+"/") {
 		u.count, u.bytes = u.count+1, u.bytes+int64(len(z.Data))
 	}
 	z.Data = u.encode()

@@ -71,9 +71,9 @@ func TestQuota_CountsOnlyWhileLimitsExist(t *testing.T) {
 	w.ok(create("/a"), create(quotaPath+"/a"), create(quotaPath+"/a"+statsName))
 	w.usage("/a", "count=1,bytes=0")
 	w.ok(create("/a/x"))
-	w.usage("/a", "count=1,bytes=0") // nothing is counted without limits
+	w.usage("/a", "count=1,bytes=0") // usage is not updated while there is no zookeeper_limits znode
 	w.ok(create(quotaPath+"/a"+limitsName), create("/a/y"))
-	w.usage("/a", "count=2,bytes=0") // counting continues from the old value
+	w.usage("/a", "count=2,bytes=0") // counting resumes from the stale value, without a recount
 	w.ok(del(quotaPath+"/a"+limitsName), create("/a/z"))
 	w.usage("/a", "count=2,bytes=0")
 	w.ok(create(quotaPath+"/a"+limitsName), set(quotaPath+"/a"+statsName, "count=100,bytes=100"), create("/a/w"))
@@ -105,12 +105,12 @@ func TestQuota_OnlyNearestQuotaIsCharged(t *testing.T) {
 func TestQuota_HardLimitsRefuseWrites(t *testing.T) {
 	w := newFixture(t)
 	w.ok(createData("/q", "12"))
-	w.limit("/q", "count=1,bytes=1=;byteHardLimit=10;countHardLimit=3") // the soft limits of 1 refuse nothing
+	w.limit("/q", "count=1,bytes=1=;byteHardLimit=10;countHardLimit=3") // only the hard limits refuse writes
 	w.ok(create("/q/a"), create("/q/b"))
 	w.fails(wire.NodeExists, create("/q/a"))
 	w.fails(wire.QuotaExceeded, create("/q/c"))
 	w.fails(wire.QuotaExceeded, createMode("/q/c", wire.ModeEphemeralSequential))
-	w.ok(set("/q/a", "12345678")) // exactly ten bytes in all
+	w.ok(set("/q/a", "12345678")) // reaches the hard limit of ten bytes exactly
 	w.fails(wire.QuotaExceeded, set("/q/a", "123456789"))
 	w.fails(wire.QuotaExceeded, &wire.SetData{Path: "/q/b", Data: []byte("1"), Version: 99}) // the quota is checked before the version
 	w.ok(setACL("/q/b", anyone(wire.PermAll&^wire.PermWrite)))
@@ -120,7 +120,8 @@ func TestQuota_HardLimitsRefuseWrites(t *testing.T) {
 	w.flags &^= schema.FlagEnforceQuota
 	w.ok(create("/q/d"), set("/q/d", "far more than ten bytes"))
 	w.flags |= schema.FlagEnforceQuota
-	w.fails(wire.QuotaExceeded, set("/q/d", "still more")) // smaller, but above the limit
+	// Refused although the data shrinks, because usage stays above the limit.
+	w.fails(wire.QuotaExceeded, set("/q/d", "still more"))
 	w.ok(set("/q/d", ""))
 	w.ok(create("/unlimited"), set("/unlimited", "far more than ten bytes"))
 }
@@ -141,7 +142,7 @@ func TestQuota_MalformedDataIsIgnored(t *testing.T) {
 	w.fails(wire.MarshallingError, create("/a/b"))
 	w.flags &^= schema.FlagEnforceQuota
 	w.ok(create("/a/b"), del("/a/b"))
-	w.usage("/a", "junk") // malformed usage is not changed
+	w.usage("/a", "junk") // malformed usage data is left as it is
 }
 
 // TestQuota_OnTheZookeeperPathCountsQuotaZnodes: a quota on /zookeeper counts the quota znodes, including its own, as

@@ -352,7 +352,7 @@ func TestLoader_LoadedTreeAppliesRecordsLikeOriginal(t *testing.T) {
 				t.Fatalf("seed %d, record %v (%v): the original and the reloaded tree diverge: %+v and %+v", seed, r.Zxid, r.Op, out, out2)
 			}
 		}
-		// A checkpoint of the loaded tree brings the image up to date.
+		// Merge a checkpoint of the loaded tree into the simulated on-disk snapshot.
 		loaded.BeginSnapshot()
 		disk.add(loaded.ContinueSnapshot(1 << 30))
 		f := flatten(tree)

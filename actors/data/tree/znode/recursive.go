@@ -31,7 +31,8 @@ func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
 	if code != wire.OK {
 		return code
 	}
-	if e.pause != nil && e.overlay == nil { // not in a multi, and there are no quotas
+	// Outside a multi and without quotas, the removals can be deferred to the apply step.
+	if e.pause != nil && e.overlay == nil {
 		e.gone = paths
 		return wire.OK
 	}
@@ -162,13 +163,13 @@ func (t *Tree) countUpTo(n slab.NodeID, limit int) int {
 	return count
 }
 
-// ListRecursive passes the descendants of a path to the callback tell, in batches and breadth first, until tell returns
-// false. It skips a subtree if the predicate may returns false for the ACL of its root. The tree must not change
-// meanwhile, and no incremental apply may be in progress.
+// ListRecursive passes the descendants of a path to its last argument, in batches and breadth first, until that
+// callback returns false. It skips a subtree if the ACL predicate rejects the ACL of the subtree's root. The tree must
+// not change meanwhile, and no incremental apply may be in progress.
 func (t *Tree) ListRecursive(path string, pause YieldFunc, may func(*[]wire.ACL) bool, tell func(wire.PathList) (more bool)) {
 	type parent struct {
 		n    slab.NodeID
-		path string // with a slash at the end
+		path string // the parent's path, with a trailing slash
 	}
 	steps := 0
 	for next := []parent{{t.find(path), strings.TrimSuffix(path, "/") + "/"}}; len(next) > 0; next = next[1:] {
@@ -187,7 +188,8 @@ func (t *Tree) ListRecursive(path string, pause YieldFunc, may func(*[]wire.ACL)
 			if l.Names = append(l.Names, name); t.nodes.NumChildren(c) > 0 {
 				next = append(next, parent{c, l.Below + name + "/"})
 			}
-			if bytes += len(l.Below) + len(name); bytes >= wire.ChunkSize { // bounds the size of one encoding step
+			// Limit the batch, because each is encoded in one step.
+			if bytes += len(l.Below) + len(name); bytes >= wire.ChunkSize {
 				if !tell(l) {
 					return
 				}

@@ -59,7 +59,7 @@ func (r *Restorer) Replace(path string, z *schema.Znode) {
 	r.t.replace(r.t.find(path), path, z)
 }
 
-// Remove deletes a subtree and calls gone for each node. Built-in nodes are kept.
+// Remove deletes a subtree, and passes each deleted znode to the callback. Built-in znodes are kept.
 func (r *Restorer) Remove(path string, gone func(path string, z *schema.Znode)) {
 	if IsBuiltIn(path) {
 		return
@@ -122,7 +122,8 @@ func (r *Restorer) Tree(zxid wire.Zxid, config []byte) *Tree {
 	for _, path := range t.quotaPaths() {
 		t.recount(path)
 	}
-	was, _ := t.Lookup(ConfigPath) // keep the ACL, which is equal on all servers, unlike the data
+	// Keep the ACL of /zookeeper/config, which unlike its data is the same on all servers.
+	was, _ := t.Lookup(ConfigPath)
 	r.Replace(ConfigPath, &schema.Znode{Data: config, ACL: was.ACL, Aversion: was.Aversion})
 	t.applied = zxid
 	t.dirty.reset()
@@ -172,7 +173,7 @@ func (t *Tree) All() iter.Seq2[string, *schema.Znode] {
 	}
 }
 
-// walkItem is a step of walk: either a child, or all descendants of that child.
+// walkItem is an item that walk sorts and visits: either a child, or all descendants of that child.
 type walkItem struct {
 	name  string
 	n     slab.NodeID

@@ -74,7 +74,7 @@ func TestTree_AllIteratesInByteOrder(t *testing.T) {
 		t.Errorf("paths = %q, want %q", got, paths)
 	}
 	for range r.t.All() {
-		break // the iterator must stop early
+		break // checks that the iterator supports stopping early
 	}
 }
 

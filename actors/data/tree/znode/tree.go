@@ -28,17 +28,17 @@ type Tree struct {
 	digest         uint64
 	bytes          int64 // length of all paths and data
 	ephem          int
-	limits         int // number of zookeeper_limits nodes; without any, changes need not look for quotas
+	limits         int // number of zookeeper_limits znodes; if 0, writes skip the quota lookup
 	dirty          dirtySet
 	pathCache      pathCache
-	preImage       *preImage // non-nil during ApplyTxnIncrementally
+	preImage       *preImage // old values for readers while a large record is partly applied, or nil
 }
 
 // New returns an empty tree, which has only the root and the built-in znodes under /zookeeper.
 func New() *Tree {
 	empty, open, read := []byte{}, wire.OpenACL, wire.ReadACL
 	root := &schema.Znode{Data: empty, ACL: &open}
-	t := &Tree{digest: Digest("/", root), bytes: 1} // the length of "/"
+	t := &Tree{digest: Digest("/", root), bytes: 1} // the initial size is that of the path "/"
 	t.nodes = slab.New(root, t.digest)
 	t.dirty.reset()
 	t.pathCache.from = minCachedTree
@@ -149,7 +149,8 @@ func (t *Tree) Children(path string) (names []string, bytes int) {
 	return nil, 0
 }
 
-// Descendants implements View. It must not be called during ApplyTxnIncrementally.
+// Descendants returns the number of znodes below path, and the size of their data and its own. It must not be called
+// during ApplyTxnIncrementally.
 func (t *Tree) Descendants(path string) (count int, bytes int64) {
 	if n := t.find(path); n != 0 {
 		count, bytes = t.sum(n)
@@ -166,10 +167,10 @@ func (t *Tree) sum(n slab.NodeID) (count int, bytes int64) {
 	return count, bytes
 }
 
-// HasQuotas implements View.
+// HasQuotas reports whether any quota is set.
 func (t *Tree) HasQuotas() bool { return t.limits > 0 }
 
-// HasSession implements View.
+// HasSession reports whether a session is in the replicated session table.
 func (t *Tree) HasSession(id wire.SessionID) bool { return t.sessions.has(id) }
 
 // Session returns a session's timeout and password.
@@ -182,7 +183,7 @@ func (t *Tree) Sessions(f func(id wire.SessionID, s schema.Session, ephemerals i
 	}
 }
 
-// Ephemerals implements View.
+// Ephemerals lists the paths of a session's ephemerals, sorted.
 func (t *Tree) Ephemerals(id wire.SessionID) []string {
 	if !t.sessions.has(id) {
 		return nil
@@ -210,9 +211,10 @@ func (t *Tree) ownedBy(id wire.SessionID) []string {
 	return paths
 }
 
-// ownedIncrementally is like ownedBy, but calls pause regularly so that reads can be served.
+// ownedIncrementally lists the paths of a session's ephemerals, sorted. It calls pause regularly so that reads can be
+// served.
 func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
-	const quick = 16 // steps per unit of work
+	const quick = 16 // loop iterations that cost about as much as one znode change
 	owner, steps := slab.SessionOwner(id), 0
 	step := func() {
 		if steps++; steps%quick == 0 {
