@@ -16,11 +16,11 @@ const broadcastBatch = 32
 //
 // The zero value is ready for use. Only one goroutine at a time may call its methods.
 type Broadcast struct {
-	batch []*mailbox // not yet given to the workers
+	batch []*mailbox // idle mailboxes that have got a message but are not scheduled yet
 
 	mu      sync.Mutex
 	batches [][]*mailbox
-	workers int // Invariant: at least 1 while there are batches
+	workers int // number of worker goroutines. Invariant: at least 1 while batches are queued
 }
 
 // Send puts a message into an actor's mailbox. An idle receiver is not guaranteed to run until Flush is called.
@@ -45,7 +45,8 @@ func (b *Broadcast) Flush() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.batches, b.batch = append(b.batches, b.batch), nil
-	if b.workers < runtime.NumCPU() && b.workers < max(runtime.GOMAXPROCS(0)-1, 1) { // one P stays free to poll the network
+	// Leave one of Go's Ps free to poll the network.
+	if b.workers < runtime.NumCPU() && b.workers < max(runtime.GOMAXPROCS(0)-1, 1) {
 		b.workers++
 		dispatcher.Schedule(b.work)
 	}
@@ -54,7 +55,7 @@ func (b *Broadcast) Flush() {
 func (b *Broadcast) work() {
 	for batch := b.take(); batch != nil; batch = b.take() {
 		for _, m := range batch {
-			if m.handle(2) { // two rounds: one for the message, and one to find the mailbox empty
+			if m.handle(2) { // two iterations: one handles the message, and one finds the mailbox empty
 				m.dispatcher.Schedule(m.process)
 			}
 		}

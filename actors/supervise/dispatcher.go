@@ -15,7 +15,7 @@ const maxIdle = 256
 type workers struct {
 	work   chan func()
 	idle   atomic.Int32
-	ending atomic.Bool // workers end when they have no work
+	ending atomic.Bool // idle workers exit instead of waiting for more work
 }
 
 var dispatcher = &workers{work: make(chan func())}
@@ -57,7 +57,7 @@ func (w *workers) keep(keep bool) {
 		select {
 		case w.work <- nil:
 		default:
-			runtime.Gosched() // a worker is counted as idle, but is not receiving yet
+			runtime.Gosched() // a worker has counted itself as idle but is not receiving yet, so let it run
 		}
 	}
 }

@@ -20,7 +20,7 @@ type mailbox struct {
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
 	process    func()              // the method value m.run, allocated once
-	inline     bool                // see WithInlineDelivery
+	inline     bool                // an idle actor handles each message on the sender's goroutine
 	world      *inject.TestControl // a test's control over the clock and pauses; nil in production
 
 	mu           sync.Mutex
@@ -81,9 +81,9 @@ func (m *mailbox) PostSystemMessage(message any) {
 	}
 }
 
-// wake is called with mu held, and unlocks it. If there is work (due) and the actor is idle, it marks the mailbox as
-// running and returns true; the caller must then run the actor. An actor whose handlers are not yet registered is run
-// by its first system message instead.
+// wake is called with mu held, and unlocks it. If the mailbox has work and the actor is idle, wake marks the mailbox as
+// running and returns true; the caller must then run the actor. It returns false until the mailbox's handlers are
+// registered; the first system message then runs the actor.
 func (m *mailbox) wake(due bool) bool {
 	defer m.mu.Unlock()
 	due = due && !m.running && m.dispatcher != nil
@@ -95,7 +95,7 @@ func (m *mailbox) wake(due bool) bool {
 // leaves that to the sender.
 type direct struct {
 	message any      // the message to deliver; nil to query the mailbox's length
-	idle    *mailbox // the mailbox that the sender has to run; nil if the actor runs already
+	idle    *mailbox // set by the mailbox if the sender has to run it; nil if the actor is already running
 	waiting int      // the mailbox's length, set in reply to a length query
 }
 

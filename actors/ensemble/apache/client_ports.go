@@ -19,13 +19,14 @@ import (
 // closed ports, but may forget or mistype one. So the list is checked against the old ensemble's membership, and
 // against recent client activity.
 
-// recentWriteWindow is how long a client's write at an old server counts as evidence that its port is open.
+// recentWriteWindow is how long a client's write at a server of the old ZooKeeper ensemble counts as evidence that this
+// server's client port is still open.
 const recentWriteWindow = time.Minute
 
 // clientActivity is the most recent client write seen at a server of the old ZooKeeper ensemble.
 type clientActivity struct {
 	apache.ForeignWrite
-	at time.Time // when this server received the evidence
+	at time.Time // when this server saw the write
 }
 
 // record stores a client write with the current time, unless it is the one already stored.

@@ -39,7 +39,7 @@ func answers(t *testing.T, text string) int {
 // forgotten.
 func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 	old, own := answers(t, "Zookeeper version: 3.9.6-abc\nMode: follower\n"), answers(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: observer\n")
-	l, err := net.Listen("tcp", "127.0.0.1:0") // a port that stays unused after it is closed
+	l, err := net.Listen("tcp", "127.0.0.1:0") // reserve a port, which refuses connections once the listener is closed
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,8 @@ import (
 const (
 	// maxLag is the maximum replication lag at which this server takes over. Writes are blocked for about this long.
 	maxLag = 500 * time.Millisecond
-	// quorumTimeout is how long this ensemble's other servers may take to rejoin the old leader as voting followers.
+	// quorumTimeout is how long the other Troupe servers may take, during a takeover, to reconnect to the old ZooKeeper
+	// leader as voting followers.
 	quorumTimeout = 10 * time.Second
 	askAgain      = 100 * time.Millisecond
 	// rejoinGrace is how long clients wait for this server to rejoin the leader, before they are told that there is
@@ -22,11 +23,11 @@ const (
 	rejoinGrace = 3 * time.Second
 )
 
-// cutover is the state of a takeover.
+// cutover is the state of a takeover, in which Troupe replaces the Apache ZooKeeper ensemble that it has followed.
 type cutover struct {
 	ended             chan<- answer // receives the result of the takeover in progress; nil if there is none
 	reconfigure       bool
-	until             time.Time      // deadline for retries
+	until             time.Time      // deadline for retrying the takeover
 	sent              bool           // the old ensemble was asked to hand over, and may have done so
 	votes             bool           // this server follows the old leader with a vote, and not as an observer
 	rejoining         bool           // the server is rejoining as a voter; clients wait without being disconnected
@@ -63,7 +64,7 @@ func (f *Follower) onHandOver(c actor.Context, m *StartTakeover) {
 	f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 }
 
-// refuse fails the takeover in progress, if there is one. Nothing has been changed.
+// refuse reports that the takeover in progress, if there is one, has failed without changing either ensemble.
 func (f *Follower) refuse(why string) {
 	if f.ended != nil {
 		f.ended <- answer{FailureReason: why}
@@ -99,7 +100,8 @@ func (f *Follower) resolveOutcome(c actor.Context) {
 func (f *Follower) onOutcomeKnown(c actor.Context) {
 	switch {
 	case !f.sent || f.over:
-	case f.cutover.reconfigure && time.Now().Before(f.until): // the server had to copy the snapshot again when it rejoined as a voter
+	// Rejoining as a voter needed a new snapshot, which interrupted the takeover, so retry it.
+	case f.cutover.reconfigure && time.Now().Before(f.until):
 		f.sent = false
 		f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 	default:
@@ -122,7 +124,8 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 	time.AfterFunc(rejoinGrace, func() { root.Send(self, &rejoinTimeout{since}) })
 }
 
-// onRejoinTimeout tells clients that there is no leader, because the old one has not accepted this server again.
+// onRejoinTimeout tells clients that there is no leader, because this server has not managed to reconnect to the old
+// ZooKeeper leader as a voter in time.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 	if f.rejoining && f.leaderConn == nil && !f.over && m.since.Equal(f.since) {
 		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("the leader of the old ensemble did not accept this server as a follower again; clients wait for the next leader")
@@ -130,7 +133,8 @@ func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 	}
 }
 
-// onRejoined forwards the requests that were buffered while the server rejoined.
+// onRejoined forwards the client requests that were buffered while this server reconnected to the old ZooKeeper leader
+// as a voter.
 func (f *Follower) onRejoined(c actor.Context) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
 		Msg("this server acknowledges the old ensemble's writes now, so that a reconfiguration can make it a voter")

@@ -15,7 +15,7 @@ type digestChecker struct {
 	mu       sync.Mutex
 	due      map[wire.Zxid]uint64 // expected digests of transactions that the tree has not applied yet
 	compared int
-	differs  wire.Zxid // first transaction after which the digests differed, or 0
+	differs  wire.Zxid // zxid of the first transaction after which the digests differed, or 0
 }
 
 func (l *digestChecker) expect(at wire.Zxid, digest uint64) {

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// voteAfter is how long the old ensemble must be without a leader before this server votes in its election.
+	// voteAfter is how long the old ZooKeeper ensemble must be without a leader before this migrating server votes in
+	// its election.
 	voteAfter = 500 * time.Millisecond
 	pollAgain = time.Second
 	// electionVersion is the protocol version at the start of an election connection.
@@ -60,7 +61,7 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 // election is this server's participation in an election of the old ensemble.
 type election struct {
 	apache.Options
-	over   atomic.Bool // an old server reports the new servers as its membership, so the cutover has happened
+	over   atomic.Bool // an old server's membership lists only new servers, so the cutover has happened
 	mu     sync.Mutex
 	ballot apache.Ballot
 	conns  map[net.Conn]struct{}
@@ -73,7 +74,8 @@ func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 	for _, address := range addresses {
 		go func() {
 			for ctx.Err() == nil {
-				_ = p.exchangeVotes(ctx, address) // on an error the old server is down, or has started another election
+				// An error only means that the old server is down, or has started another election.
+				_ = p.exchangeVotes(ctx, address)
 				select {
 				case <-ctx.Done():
 				case <-time.After(pollAgain):
@@ -102,7 +104,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 	var hello wire.Encoder
 	hello.Int64(electionVersion)
 	hello.Int64(int64(p.Self))
-	hello.String(conn.LocalAddr().String()) // the old server does not dial back, because its id is lower
+	hello.String(conn.LocalAddr().String()) // the old server never dials this address, because its id is lower
 	if _, err := conn.Write(hello.Bytes()); err != nil {
 		return err
 	}
@@ -124,7 +126,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 			p.over.Store(true)
 		}
 		if state != looking {
-			continue // the old ensemble has a leader, which Join will find
+			continue // that old server already has a leader, which Join will find
 		}
 		p.mu.Lock()
 		if p.ballot.Received(v) {

@@ -22,13 +22,13 @@ import (
 // Options configure a Follower.
 type Options struct {
 	OldEnsemble     *OldEnsemble
-	LeaderHandshake *LeaderHandshake // the connection to the old leader with which the actor starts
+	LeaderHandshake *LeaderHandshake // the initial connection to the old ZooKeeper leader
 	Log, Tree       *actor.PID
-	SetRole         func(mode string) // called with "observer", and with "" while there is no leader
+	SetRole         func(mode string) // reports the server's mode: "observer", or "" while there is no leader
 	WasVoter        bool              // this server has been a voting follower of the old leader before
 }
 
-// Bounds of the backoff before the next search for a leader, if the last one was lost quickly.
+// Bounds of the backoff before searching for the old ensemble's leader again, if the last connection was short-lived.
 const (
 	minBackoff = 20 * time.Millisecond
 	maxBackoff = 2 * time.Second
@@ -41,19 +41,19 @@ type Follower struct {
 	learner    *apache.Learner
 	pause      time.Duration // backoff before the next search for a leader
 	packer     *schema.Packer
-	unlogged   []wire.Zxid // received transactions that are not durable yet; each holds one of leaderConn.slots
+	unlogged   []wire.Zxid // zxids that are not durable yet; each holds a slot of the backpressure semaphore
 	entries    []schema.Entry
-	upTo       wire.Zxid // last committed zxid, to be sent with entries
+	upTo       wire.Zxid // the commit point to store with the next append to the log
 	records    []schema.Record
 	serving    bool
 	since      time.Time
 	end        context.CancelFunc // stops watching for takeover requests
 	stop       context.CancelFunc // ends the search for a leader
-	position   *txlog.Flushed     // end of the log, while looking for a leader
+	position   *txlog.Flushed     // the log's last zxid and epochs, while searching for a leader
 	cutover
-	over    bool       // the old ensemble has handed over
+	over    bool       // the cutover has happened: the old ZooKeeper ensemble no longer orders writes
 	newRole *actor.PID // this server's leader or follower in its own ensemble; nil until it has one
-	held    []any      // messages for newRole, or for the next leader of the old ensemble
+	held    []any      // client requests buffered until there is a leader, old or new, to forward them to
 }
 
 // New returns a Follower actor.
@@ -136,7 +136,7 @@ func (f *Follower) begin(c actor.Context, j *LeaderHandshake) {
 			}
 			if h.Txn != nil {
 				select {
-				case l.slots <- struct{}{}: // onDurable releases the slot
+				case l.slots <- struct{}{}: // backpressure: the slot is released once the transaction is durable
 				case <-l.gone:
 				}
 			}
@@ -155,7 +155,7 @@ func (f *Follower) onDurable(c actor.Context, m *txlog.Durable) {
 
 func (f *Follower) step(c actor.Context, e apache.Event) {
 	if f.leaderConn == nil {
-		return // the sessions have already been told that there is no leader
+		return // drop the event: the session actors already know that there is no leader
 	}
 	for _, x := range f.learner.Step(e) {
 		f.perform(c, x)
@@ -195,7 +195,7 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 		}
 		return
 	}
-	f.flush(c) // the log and the tree must get the batched records before the effects below
+	f.flush(c) // records batched so far must reach the log and the tree before any other effect
 	switch x := x.(type) {
 	case apache.OldMembership:
 		f.o.OldEnsemble.list.Store(&x.Config)
@@ -218,7 +218,8 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 	}
 }
 
-// answer routes the old leader's response to the tree, or to this actor if the request was its own.
+// answer passes the old ZooKeeper leader's response to a client request on to the tree. Responses to the syncs that
+// this actor sends during a takeover are handled here instead.
 func (f *Follower) answer(c actor.Context, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok {
 		switch m := r.Request.(type) {
@@ -246,15 +247,15 @@ func (f *Follower) flush(c actor.Context) {
 // server starts a higher epoch if it takes over later.
 func (f *Follower) onEpochAccepted(c actor.Context) {
 	if f.leaderConn == nil || !f.learner.Serving() {
-		return // the epoch belongs to a leader that has been lost since
+		return // stale reply: the leader of that epoch has been lost since
 	}
 	if f.serving { // the server has rejoined as a voting follower
 		f.resolveOutcome(c)
 		f.onRejoined(c)
 		return
 	}
-	// The server may have rejoined as a follower before it ever served. It stops buffering requests, and drops the
-	// buffered ones: no session waits for a reply while the server does not serve.
+	// The server may have reconnected as a voter before it served any client. Stop buffering requests, and drop the
+	// buffered ones: no session waits for a reply while the server is not serving.
 	if f.votes {
 		f.rejoining, f.held = false, nil
 	}
@@ -335,7 +336,7 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 	switch {
 	case errors.Is(m.err, ErrTakenOver):
 		f.rebuild(c)
-	case m.err != nil || !m.keep(): // this actor has ended the search
+	case m.err != nil || !m.keep(): // this actor has canceled the search for a leader
 	case m.NeedsSnapshot(f.learner.Applied()):
 		m.Close()
 		f.rebuild(c)
@@ -357,7 +358,7 @@ func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 		}
 		f.held = append(f.held, request)
 	}
-	epoch := x.Zxid.Epoch() + 1 // clients may have seen later zxids of the old leader
+	epoch := x.Zxid.Epoch() + 1 // start a new epoch, because clients may have seen later zxids of the old one
 	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: epoch, ReplyTo: c.Self()})
 	c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: epoch, ReplyTo: c.Self()})
 	c.Send(c.Parent(), &TakeoverDone{x.Zxid, x.Sessions})

@@ -26,13 +26,14 @@ import (
 
 // OldEnsemble is the Apache ZooKeeper ensemble that this server follows.
 type OldEnsemble struct {
-	servers []string       // quorum addresses
+	servers []string       // quorum addresses of the old ZooKeeper servers
 	config  *config.Config // this server's configuration
 	log     zerolog.Logger
 	waiting func(why health.Reason)
 	// ElectionAddresses are the old servers' election addresses. They are set once this server may have to vote there.
 	ElectionAddresses []string
-	// PersistVoting persists that the old ensemble may need this server's vote from now on.
+	// PersistVoting records on disk that the old ZooKeeper ensemble may need this server's vote in its elections from
+	// now on.
 	PersistVoting func(electionAddresses []string) error
 	digestChecker digestChecker
 	list          atomicString // the old ensemble's membership; "" if it is not known
@@ -66,7 +67,7 @@ func (e *OldEnsemble) ApacheDigest() *responder.ApacheDigest {
 type LeaderHandshake struct {
 	*leaderConn
 	learner *apache.Learner
-	first   apache.Received // the leader's last packet, which the learner has not handled yet
+	first   apache.Received // the leader's DIFF, TRUNC or SNAP packet, which is still to be handled
 }
 
 const (
@@ -75,7 +76,7 @@ const (
 	reportEvery  = 30 * time.Second
 	defaultInit  = 10 // default initLimit, in ticks
 	defaultSync  = 5
-	firstNumber  = 200 // server ids in the old ensemble start here, above those of its voters
+	firstNumber  = 200 // lowest id under which a Troupe server joins ZooKeeper, above its voters' ids
 	numbers      = 55
 	progressTime = 2 * time.Second
 )
@@ -88,7 +89,7 @@ func oldServerID(id wire.ServerID) wire.ServerID {
 // Join looks for the old leader until it finds one, and joins it.
 func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // ends the participation in an election
+	defer cancel() // stops voting in the old ensemble's election
 	began, reported, part := time.Now(), time.Time{}, (*election)(nil)
 	for {
 		common := e.options()
@@ -96,7 +97,9 @@ func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandsh
 		var why []error
 		for _, address := range e.servers {
 			j, err := e.tryJoin(ctx, address, o)
-			if err == nil && j.SendsSnapshot() && e.takenOver(ctx) { // the old ensemble keeps running after the cutover, and the marker znode may be gone
+			// The old ensemble may keep running after the cutover, and its snapshot may no longer show the cutover
+			// marker. So ask the other new servers.
+			if err == nil && j.SendsSnapshot() && e.takenOver(ctx) {
 				j.Close()
 				return nil, ErrTakenOver
 			}

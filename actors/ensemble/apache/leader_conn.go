@@ -17,8 +17,8 @@ type leaderConn struct {
 	in          *zookeeper.LearnerStream
 	readTimeout time.Duration // read timeout, after which the leader counts as lost
 	out         outbox
-	gone        chan struct{} // closed with the connection
-	slots       chan struct{} // semaphore for transactions that are not durable yet
+	gone        chan struct{} // closed when the connection is closed
+	slots       chan struct{} // semaphore that limits the transactions that are not durable yet
 }
 
 // maxUnlogged is the maximum number of transactions that are read before they are durable.

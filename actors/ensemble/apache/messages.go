@@ -12,19 +12,20 @@ import (
 // Messages that the Follower accepts, besides the session messages that every leader and follower receives (see package
 // leader).
 type (
-	// StartTakeover asks this server to take over from the old ensemble.
+	// StartTakeover asks this server to take over from the Apache ZooKeeper ensemble that it follows.
 	StartTakeover struct {
-		// Reconfigure ends the old ensemble by a reconfiguration, after which its servers stop by themselves.
+		// Reconfigure selects a cutover by dynamic reconfiguration, which removes the old ZooKeeper servers so that
+		// they stop serving by themselves.
 		Reconfigure bool
-		// Resumed is true if the takeover was started before this actor restarted, and only its result is wanted. If
-		// its reconfiguration has had no effect, it is retried.
+		// Resumed is true if the takeover was started before this actor restarted, so that only its result has to be
+		// found out. If the takeover's reconfiguration has had no effect, it is retried.
 		Resumed bool
-		// Deadline is the deadline for automatic retries.
+		// Deadline is when automatic retries of the takeover stop.
 		Deadline time.Time
 		// Result receives the result. It must be buffered.
 		Result chan<- answer
 	}
-	// CancelTakeover ends the takeover that is in progress, if that is still possible.
+	// CancelTakeover aborts the takeover in progress, unless it is too late for that.
 	CancelTakeover struct{}
 	// RoleStarted names the leader or follower of this server's own ensemble, which gets clients' requests
 	// from now on. Sent by the replica.
@@ -66,7 +67,7 @@ type (
 	joined struct {
 		*LeaderHandshake
 		err  error
-		keep func() bool // reports false if the connection has been abandoned meanwhile; nil after an error
+		keep func() bool // returns false if the actor has abandoned this connection; nil after an error
 	}
 	// rejoinTimeout is the timer for rejoining the old leader as a voter. Its timestamp identifies the attempt.
 	rejoinTimeout struct{ since time.Time }

@@ -21,7 +21,7 @@ type requestWatcher struct {
 	current   *TakeoverRequest // the takeover in progress; nil if there is none
 	checked   chan error       // result of checking that the old client ports are closed
 	ended     chan answer
-	lastError string // the last error, so that it is logged only once
+	lastError string // the last error logged, to avoid repeating it
 }
 
 // watchRequests polls for takeover requests and forwards them to the actor, until ctx ends. A takeover that is still in
@@ -107,7 +107,7 @@ func (a *requestWatcher) withdraw() error {
 	}
 	if number == a.current.RequestID {
 		a.current.withdrawn = true
-		a.root.Send(a.to, &CancelTakeover{}) // does nothing before the takeover has begun
+		a.root.Send(a.to, &CancelTakeover{}) // ignored if the takeover has not begun yet
 	}
 	return errors.Join(err, os.Remove(a.file(withdrawFileName)))
 }

@@ -14,20 +14,23 @@ import (
 )
 
 const (
-	// watchEvery is the pause between two searches for a leader of the old ensemble after the takeover.
+	// watchEvery is how often, after the takeover, this server checks whether the old ZooKeeper ensemble has a leader
+	// again.
 	watchEvery = 2 * time.Second
 	// watcherID is the server id under which all new servers monitor the old ensemble after the cutover. They must not
 	// use their own ids: the reconfiguration has made those ids voters, so the old leader would regain a quorum.
 	watcherID = firstNumber - 1
-	// expirySlack is how much longer than twice its timeout an unused session may survive.
+	// expirySlack is the margin, beyond twice its timeout, after which an abandoned session must have expired in the
+	// old ZooKeeper ensemble. A session that lives longer still has a client there.
 	expirySlack = 2 * time.Second
 )
 
 // SessionTimeouts are sessions of the old ensemble, with their timeouts in milliseconds.
 type SessionTimeouts map[wire.SessionID]int32
 
-// stillUsed returns a session that the old ensemble should have expired by now, since no new server has kept it alive
-// for the given duration. Its client must be connected to an old server. stillUsed returns 0 if there is none.
+// stillUsed returns a session that the old ZooKeeper ensemble should have expired by now, or 0 if there is none. The
+// argument is the time since the new servers stopped renewing these sessions, so the client of such a session must be
+// connected to an old server.
 func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
 		if !apache.IsMarker(id, apache.MarkerCutover) && !apache.IsMarker(id, apache.Vote) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
@@ -43,7 +46,7 @@ func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 // read there.
 func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, sessions SessionTimeouts) string {
 	at := cut
-	sessions = maps.Clone(sessions) // cloned, because the learner deletes the sessions that end
+	sessions = maps.Clone(sessions) // copy, because the learner deletes the sessions that end
 	for ctx.Err() == nil {
 		for _, address := range e.servers {
 			o := e.options()
@@ -84,13 +87,14 @@ func (e *OldEnsemble) options() apache.Options {
 func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.ForeignWrite, wire.Zxid) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
-	if j.NeedsSnapshot(at) { // the leader no longer has the transactions in between
+	if j.NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
 		return apache.ForeignWrite{}, j.first.Zxid
 	}
 	began, ended, err := time.Now(), false, error(nil)
-	// Once its membership has no old server, the old leader acknowledges no write. Its transactions after the
-	// reconfiguration were in flight when it lost its quorum, so they are no evidence of a client. The leader sends the
-	// membership after those transactions, so their evaluation is deferred until it arrives.
+	// Once a reconfiguration has removed all old servers, the old leader cannot acknowledge any write. Later
+	// transactions in its log were merely in flight when it lost its quorum, and do not prove that a client is still
+	// writing. The leader sends its membership only after those transactions, so they are judged when the membership
+	// arrives.
 	from, listed, retired := at, false, false
 	for h := j.first; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
@@ -121,7 +125,7 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 			break
 		}
 	}
-	if !listed { // the next connection receives these transactions again
+	if !listed { // without the membership these transactions cannot be judged, so fetch them again next time
 		at = from
 	}
 	return apache.ForeignWrite{}, at

@@ -13,13 +13,13 @@ import (
 	"troupe/wire"
 )
 
-// 'troupe takeover' talks to the server through files in its dataDir, which only users with access to the data can
-// write. The server renames the request file when it starts the takeover, and removes it once it has written the
-// answer. The answer stays until the next request.
+// 'troupe takeover' talks to the server through files in its dataDir, so only users who can write the data can request
+// a takeover. The server renames the request file when it starts the takeover, and removes that file once it has
+// written the answer file. The answer file stays until the next request.
 const (
 	requestFileName  = "troupe_takeover.request"
 	workingFileName  = "troupe_takeover.working"
-	withdrawFileName = "troupe_takeover.withdraw" // has the id of a request whose command was interrupted
+	withdrawFileName = "troupe_takeover.withdraw" // holds the id of a request to cancel
 	answerFileName   = "troupe_takeover.answer"
 	requestEvery     = 100 * time.Millisecond
 	// withdrawTimeout is how long an interrupted command waits for the server to abort the takeover.
@@ -32,13 +32,13 @@ type TakeoverRequest struct {
 	Reconfigure       bool      `json:"Reconfigure"`
 	ClosedClientAddrs []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
 	Deadline          time.Time `json:"Until"`  // the request is not valid after this time
-	withdrawn         bool      // the command was interrupted
+	withdrawn         bool      // the user has interrupted 'troupe takeover'
 }
 
 // interrupted is the failure reason of a withdrawn takeover.
 const interrupted = "the command was interrupted"
 
-// answer is the result of a takeover.
+// answer is the result of a takeover, as the server writes it to the answer file for 'troupe takeover'.
 type answer struct {
 	RequestID     int64     `json:"Number"`
 	Zxid          wire.Zxid `json:"Zxid"`
@@ -78,7 +78,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 		}
 		select {
 		case <-ctx.Done():
-			if os.Remove(request) == nil { // the server has not begun
+			if os.Remove(request) == nil { // the server has not picked up the request yet
 				return 0, errors.New("the server has not read the takeover request: check that it is running, and see its log")
 			}
 			return 0, ErrInProgress

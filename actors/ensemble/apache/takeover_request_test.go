@@ -152,7 +152,8 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	}
 	m.Result <- answer{FailureReason: "interrupted"}
 	r := <-asked
-	if errors.Is(r.err, ErrInProgress) && time.Since(interrupted) >= withdrawTimeout { // the disk was too slow for the command
+	// On a slow disk, the command may give up before the server confirms the abort.
+	if errors.Is(r.err, ErrInProgress) && time.Since(interrupted) >= withdrawTimeout {
 		r.err = o.outcome()
 	}
 	if r.err == nil || r.err.Error() != "interrupted" {

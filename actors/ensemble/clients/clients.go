@@ -16,7 +16,7 @@ import (
 type Clients struct {
 	*sessions.Clients
 	tree  *actor.PID
-	local *LocalSessions // the local sessions; nil unless this role owns them
+	local *LocalSessions // the server's local sessions; nil unless this leader or follower owns them
 }
 
 // New returns the Clients for one period of leading or following. join identifies this server's connection to the
@@ -32,7 +32,8 @@ func (s *Clients) OwnLocalSessions(m *OwnLocalSessions) {
 	}
 }
 
-// End releases the local sessions when this server stops leading or following. See sessions.Clients.End for the result.
+// End releases the local sessions when this server stops leading or following. If this role never got the local
+// sessions, End returns the sessions created meanwhile, which must be marked as global.
 func (s *Clients) End() (created []wire.SessionID) {
 	s.local = nil
 	return s.Clients.End()
@@ -81,7 +82,7 @@ func (s *Clients) ForwardAnswer(c actor.Context, m peermsg.PeerMessage) {
 	SendToTree(c, s.tree, s.Received(m))
 }
 
-// SendToTree converts an answer of package sessions to a message, and sends it to a tree.
+// SendToTree passes the answer to a client's session request on to the tree actor, which replies to the client.
 func SendToTree(c actor.Context, to *actor.PID, answer sessions.Answer) {
 	if m := responder.MessageFor(answer); m != nil {
 		c.Send(to, m)

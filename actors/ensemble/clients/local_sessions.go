@@ -25,7 +25,7 @@ type LocalSessions struct {
 type LocalOptions struct {
 	Self            wire.ServerID
 	TickTime        time.Duration
-	SessionPassword func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
+	SessionPassword func(wire.SessionID) []byte // derives a session's password from its id; may be nil
 	ReportCount     func(sessions int)          // called by ReportMetrics with the number of sessions
 	OnExpired       func(sessions int)          // called with the number of sessions that have expired together
 	Logger          zerolog.Logger
@@ -33,7 +33,8 @@ type LocalOptions struct {
 
 // NewLocalSessions returns an empty set of local sessions.
 func NewLocalSessions(o LocalOptions) *LocalSessions {
-	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardInterval) // an upper bound on the tick interval of every role
+	// An upper bound on the interval at which any role checks for expired sessions.
+	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardInterval)
 	h := &LocalSessions{LocalOptions: o, local: sessions.NewLocal(o.Self, every, 0, inject.Wall().UnixMilli()), started: time.Now()}
 	h.local.Password = o.SessionPassword
 	return h

@@ -6,7 +6,7 @@
 //	peer    --OwnLocalSessions--> leader or follower
 package clients
 
-// To a leader or follower, from the peer.
+// Messages from the peer actor to a leader or follower.
 type (
 	// OwnLocalSessions hands this server's local sessions to its leader or follower actor, which owns them until it
 	// stops. It arrives once that actor is ready to serve, and before any client request.

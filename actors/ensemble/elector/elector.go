@@ -18,20 +18,20 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Messages from the peer.
+// Messages from the parent, the peer actor.
 type (
 	// PeerConnected says that another server is reachable.
 	PeerConnected struct{ Peer wire.ServerID }
 	// PeerDisconnected says that another server is no longer reachable.
 	PeerDisconnected struct{ Peer wire.ServerID }
-	// Received carries another server's notification.
+	// Received carries an election notification from another server.
 	Received struct {
 		From         wire.ServerID
 		Notification *peermsg.Notification
 	}
 	// StartElection begins an election; answered by Elected.
 	StartElection struct {
-		ElectionID       uint64 // repeated in Elected
+		ElectionID       uint64 // identifies the election; echoed in Elected
 		LogPosition      peermsg.LogPosition
 		Config           quorum.Config
 		Ineligible       bool // this server must not lead
@@ -48,7 +48,7 @@ type (
 	SteppedDown struct{}
 )
 
-// Messages to the peer.
+// Messages to the parent, the peer actor.
 type (
 	// Elected announces the result of an election. This server leads if Leader is its own id, and follows Leader
 	// otherwise. ElectionID repeats that of the last StartElection.
@@ -70,7 +70,7 @@ type (
 // Elector is the actor that drives the leader election state machine.
 type Elector struct {
 	core       *election.Elector
-	electionID uint64 // ElectionID of the last StartElection
+	electionID uint64 // id of the most recent election
 	outbox     *role.Outbox
 	absent     time.Duration // how long to wait for unreachable voters before bootstrapping
 	effects    []election.Effect

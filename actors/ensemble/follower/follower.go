@@ -28,7 +28,7 @@ type Options struct {
 	// ReceiveSnapshot starts storing the leader's snapshot, given its zxid and the digest of its tree.
 	ReceiveSnapshot func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
 	DiskUsers       *sync.WaitGroup // counts the goroutines that use the disk
-	LocalSessions   bool            // local sessions are enabled; see clients.OwnLocalSessions
+	LocalSessions   bool            // local sessions are enabled (localSessionsEnabled)
 	Logger          zerolog.Logger
 	SampleMemory    func() zab.MemoryUsage // samples this server's memory pressure
 	// OnProgress is called with nil at startup, and then with each replication progress report from the leader.
@@ -145,8 +145,8 @@ func (f *Follower) onSessionList(c actor.Context, m *responder.SessionList) {
 	f.step(c, zab.Start{Now: f.now()})
 }
 
-// step feeds an event to package zab, and performs the effects. Before this server has joined the leader, only events
-// that end the role matter.
+// step feeds an event to the Zab state machine, and performs the effects. Until that state machine exists, step only
+// handles a shutdown or the loss of the leader, and rejects join requests.
 func (f *Follower) step(c actor.Context, e zab.Event) {
 	if f.zab == nil {
 		switch e := e.(type) {

@@ -64,7 +64,8 @@ func TestFollower_ForwardsRequestsAndAnswers(t *testing.T) {
 
 	b.SendToActor(&responder.Sync{Conn: 3, Xid: 4})
 	ask := actortest.NextPeerMessage[*peermsg.SyncRequest](b.leader)
-	b.receive(3, &peermsg.SyncReply{JoinID: join, RequestID: ask.RequestID, Zxid: 1}) // server 3 does not lead
+	// Ignored, because server 3 is not the leader.
+	b.receive(3, &peermsg.SyncReply{JoinID: join, RequestID: ask.RequestID, Zxid: 1})
 	b.receive(2, &peermsg.SyncReply{JoinID: join - 1, RequestID: ask.RequestID, Zxid: 2})
 	b.receive(2, &peermsg.SyncReply{JoinID: join, RequestID: ask.RequestID, Zxid: 3})
 	if p := actortest.NextMessage[*responder.AwaitZxid](b.tree); *p.Request.(*responder.Sync) != (responder.Sync{Conn: 3, Xid: 4}) || p.Zxid != 3 {

@@ -15,7 +15,7 @@ import (
 
 // IncomingSnapshot stores a snapshot that is being received, beside the current one.
 type IncomingSnapshot interface {
-	// Put stores a chunk.
+	// Put writes the next chunk of the snapshot to disk.
 	Put(chunk []byte) error
 	// QuarantineOldData makes Finish move the current data to a quarantine directory instead of deleting it, and
 	// returns that directory.
@@ -43,7 +43,7 @@ type receiving struct {
 	chunks   chan *peermsg.SnapshotChunk
 	keep     bool // quarantine the current data, which may be the only copy of some writes
 	insist   bool // fail the transfer if the current data cannot be quarantined
-	taken    bool // the snapshot is complete and must not be aborted; set before chunks is closed
+	taken    bool // the snapshot is complete and must not be aborted; set before the queue closes
 }
 
 // onTransferBegin starts the goroutine that stores a snapshot.
@@ -69,7 +69,7 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 	}
 	if r.keep {
 		if err := f.keep(in, r.insist); err != nil {
-			_ = in.Abort() // if this fails, the next start deletes the rest
+			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			tell(&stored{err: err})
 			return
 		}
@@ -81,7 +81,7 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 			m.finish = in.Finish
 		}
 		if tell(m); err != nil {
-			_ = in.Abort() // if this fails, the next start deletes the rest
+			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			return
 		}
 	}

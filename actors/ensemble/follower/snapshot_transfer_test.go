@@ -11,8 +11,8 @@ import (
 // fakeIncoming counts the calls of its methods.
 type fakeIncoming struct {
 	put, finished, aborted int
-	err                    error // returned by Put
-	unkept                 error // returned by QuarantineOldData
+	err                    error // the error that Put returns
+	unkept                 error // the error that QuarantineOldData returns
 }
 
 func (i *fakeIncoming) Put([]byte) error                   { i.put++; return i.err }

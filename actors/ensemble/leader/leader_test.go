@@ -89,14 +89,15 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	receive[*role.Serving](t, serving)
 	receive[*tree.ListSessions](t, b.tree)
 	t.Cleanup(func() {
-		_ = sys.Root.StopFuture(parent).Wait() // it has stopped, or the test has failed already
+		_ = sys.Root.StopFuture(parent).Wait() // fails only if the actor has already stopped, or the test has failed
 		sys.Shutdown()
 	})
 	return b
 }
 
-// closing fakes the tree's part in session expiry: it limits each batch to two sessions. The tests decide when a batch
-// has been applied.
+// closing fakes the tree actor's replies during session expiry: it limits each batch to two sessions, and swallows the
+// barrier that follows a batch, so that the test decides when the batch has been applied. It reports whether it has
+// handled the message.
 func closing(c actor.Context) bool {
 	switch m := c.Message().(type) {
 	case *responder.SizeExpiryBatch:
@@ -125,7 +126,8 @@ func (b *bench) records() (all []*schema.Record, committed wire.Zxid) {
 	return all, m.CommittedZxid
 }
 
-// written is like records, but also tells the leader that they are durable, and waits until they are committed.
+// written returns the next records that the leader appends to the log. It also reports them as durable, and waits until
+// they are committed.
 func (b *bench) written() (all []*schema.Record, committed wire.Zxid) {
 	b.Helper()
 	all, committed = b.records()

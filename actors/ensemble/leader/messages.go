@@ -10,7 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Accepts, besides the messages of packages role and clients, and the answers of the log and the tree.
+// Accepts these messages, in addition to those of packages role and clients, and the replies of the log and tree
+// actors.
 type (
 	// ExpireSessions expires the given session or, if Session is 0, all sessions whose timeout is at most MaxTimeout. Sent by test
 	// servers; answered by Expired.

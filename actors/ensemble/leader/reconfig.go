@@ -26,7 +26,8 @@ func (l *Leader) onCheckServers(c actor.Context, f zab.ValidateReconfig) {
 // onServerList validates the reconfig against the current membership, and computes the new one.
 func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
 	from := cmp.Or(m.Membership, l.o.InitialMembership)
-	own := l.asked != nil && l.reconfig.Request == l.asked // the leader's own request
+	// The leader itself has requested this reconfig, not a client.
+	own := l.asked != nil && l.reconfig.Request == l.asked
 	v := zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
@@ -38,10 +39,12 @@ func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
 	switch {
 	case err != nil || !ok:
 		v.Err = wire.MarshallingError
-	// Imported data has a config version but no membership, so the leader's own request skips the version check.
+	// Imported data has a config version but no stored membership. In that case, a reconfig that the leader itself has
+	// requested skips the version check.
 	case !config.MatchesConfigVersion(q.ConfigID, m.Version) && !(own && m.Membership == ""):
 		v.Err = wire.BadVersion
-	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body): // ClickHouse Keeper's client sends "" for a null list
+	// Only ClickHouse Keeper's client may send "" for a null list.
+	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body):
 		v.Err = wire.BadArguments
 	default:
 		if v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules); err != nil {

@@ -14,7 +14,7 @@ import (
 // chooses, so that a mass expiry with many ephemerals does not block clients' writes.
 type expiring struct {
 	sessions []wire.SessionID
-	asked    bool // a batch is being sized or applied
+	asked    bool // a batch of session closes is in progress
 }
 
 // onExpiring handles the messages about sessions that expire.
@@ -24,7 +24,7 @@ func (l *Leader) onExpiring(c actor.Context, m any) {
 		l.onExpire(c, m)
 	case *responder.ExpiryBatch:
 		l.onExpiryBatch(c, m)
-	case *tree.Drained: // the last batch has been applied
+	case *tree.Drained: // the previous batch of session closes has been applied
 		l.expiring.asked = false
 		l.closeNext(c)
 	}

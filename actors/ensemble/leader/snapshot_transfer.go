@@ -17,8 +17,8 @@ const (
 	// heartbeats.
 	chunkBytes        = 256 << 10
 	maxChunksInFlight = 4
-	// A learner that has received a snapshot needs the following WAL when it rejoins. The leader retains that range for
-	// at most pinTime.
+	// A learner that has received a snapshot also needs the WAL entries after that snapshot. The leader keeps them from
+	// being trimmed for at most pinTime.
 	pinTime = 10 * time.Minute
 	// A transfer fails if the learner acknowledges no chunk for ackTimeout.
 	ackTimeout = time.Minute
@@ -52,7 +52,7 @@ func (l *Leader) beginTransfer(c actor.Context, f zab.SendSnapshot) {
 		t.credits <- struct{}{}
 	}
 	l.sending[f.Peer] = t
-	l.outbox.Flush(c) // messages that must precede the snapshot, such as peermsg.LogDiverged
+	l.outbox.Flush(c) // earlier messages, such as peermsg.LogDiverged, must arrive before the snapshot
 	self, root, outbox := c.Self(), c.ActorSystem().Root, role.NewOutbox(l.o.Senders)
 	go func() {
 		release, err := l.export(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
@@ -103,7 +103,7 @@ func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
 	if t := l.sending[from]; t != nil && t.join == m.JoinID {
 		select {
 		case t.credits <- struct{}{}:
-		default: // the learner acknowledges more chunks than it got
+		default: // ignore acknowledgements beyond the number of chunks sent
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (l *Leader) stopSending(peer wire.ServerID) {
 // onExported is called at the end of a transfer. If it has failed, the learner is told to join again.
 func (l *Leader) onExported(c actor.Context, m *exported) {
 	if m.release != nil {
-		l.unpin(m.peer) // the range retained for an earlier snapshot
+		l.unpin(m.peer) // release the WAL that was retained for an earlier snapshot to this learner
 		l.pinned[m.peer] = m.release
 	}
 	if t := l.sending[m.peer]; t == nil || t.join != m.join {

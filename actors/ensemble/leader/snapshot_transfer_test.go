@@ -72,7 +72,7 @@ func TestTransfer_StartsAfterEarlierMessages(t *testing.T) {
 			if m, ok := c.Message().(zab.SendSnapshot); ok {
 				l.outbox.Send(c, m.Peer, &peermsg.LogDiverged{JoinID: m.JoinID})
 				l.beginTransfer(c, m)
-				<-checked // the actor is still handling the same message
+				<-checked // block the actor, so that it cannot flush its outbox later
 			}
 		})
 	})

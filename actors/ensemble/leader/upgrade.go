@@ -17,7 +17,7 @@ type upgrade struct {
 	servers string // ids of the servers that the upgrade waits for
 	since   time.Duration
 	logged  bool
-	held    bool // it has been logged that the upgrade waits for an operator to finalize it
+	held    bool // the wait for an operator to finalize the upgrade has been logged
 }
 
 // watchUpgrade logs once which servers keep the cluster version from being raised.

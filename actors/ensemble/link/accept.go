@@ -27,12 +27,12 @@ const (
 	maxUnauthenticatedBytes = 128 << 10
 )
 
-// connLimiter tracks inbound connections.
+// connLimiter tracks inbound connections, and limits the number of those that have not completed the handshake.
 type connLimiter struct {
 	mu      sync.Mutex
 	open    map[*inboundConn]bool
-	waiting [2]int       // connections not accepted yet: [0] from unknown hosts, [1] from members' addresses
-	asking  atomic.Int32 // connections from unknown hosts that wait for DNS
+	waiting [2]int       // connections in the handshake: [0] from unknown hosts, [1] from members
+	asking  atomic.Int32 // connections from unknown hosts that wait for a DNS lookup
 }
 
 func (g *connLimiter) closeAll() {
@@ -52,15 +52,15 @@ type inboundConn struct {
 	net.Conn
 	credentials.CommonAuthInfo
 	n             *Network
-	quota         int                      // the connection's index in connLimiter.waiting
+	quota         int                      // which connection limit applies: 0 for unknown hosts, 1 for members
 	leaf          *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
-	unlisted      bool                     // unauthenticated, and from no member's address: see verify_source_address.go
-	claims        atomic.Pointer[peerConn] // the member that it claims to be; see inbound.confirmed
-	read          atomic.Int64             // number of bytes read before it was trusted
-	trusted       atomic.Bool              // the link has accepted it
-	helloReceived atomic.Bool              // it has sent a valid Hello
+	unlisted      bool                     // the connection is unauthenticated and not from a member's address
+	claims        atomic.Pointer[peerConn] // the member that an unverified connection claims to come from
+	read          atomic.Int64             // bytes read before the link accepted the connection
+	trusted       atomic.Bool              // the link has accepted the connection
+	helloReceived atomic.Bool              // the peer has sent a valid handshake message (Hello)
 	expiry        *time.Timer
-	peeked        []byte // bytes that peek has read, for the next Read
+	peeked        []byte // bytes read ahead to detect the protocol, which Read returns first
 	released      sync.Once
 	dropped       sync.Once
 }
@@ -73,7 +73,7 @@ func (a *inboundConn) String() string { return a.n.names.describe(a.RemoteAddr()
 
 // admit counts a new inbound connection against its quota and starts its Hello timeout, or returns why it is refused.
 func (n *Network) admit(a *inboundConn) error {
-	from, _ := netip.ParseAddrPort(a.RemoteAddr().String()) // the zero value belongs to no server
+	from, _ := netip.ParseAddrPort(a.RemoteAddr().String()) // after a parse error, the zero address matches no member
 	known := n.names.has(from.Addr(), false)
 	if !n.o.Security.authenticates() {
 		known = n.fromServer(from.Addr(), known)
@@ -97,8 +97,9 @@ func (n *Network) admit(a *inboundConn) error {
 	return nil
 }
 
-// fromServer reports whether an IP address belongs to a member, and may block on a DNS lookup. known is the cached
-// answer. If it is false and maxUnknownHosts connections are already waiting for DNS, fromServer returns false at once.
+// fromServer reports whether an IP address belongs to a member, and may block on a DNS lookup. known says whether the
+// cache already lists the address. For other addresses, at most maxUnknownHosts callers wait for DNS at a time, and any
+// further one gets false at once.
 func (n *Network) fromServer(ip netip.Addr, known bool) bool {
 	if !known {
 		if n.connLimiter.asking.Add(1) > maxUnknownHosts {
@@ -150,7 +151,7 @@ func (a *inboundConn) drop() {
 		a.n.connLimiter.mu.Lock()
 		delete(a.n.connLimiter.open, a)
 		a.n.connLimiter.mu.Unlock()
-		_ = a.Conn.Close() // unsent data does not matter
+		_ = a.Conn.Close() // the error is ignored, because unsent data does not matter
 	})
 }
 
@@ -181,7 +182,7 @@ type transport struct{ n *Network }
 
 // ServerHandshake implements credentials.TransportCredentials.
 func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	tuneRetransmission(raw) // this side sends only gRPC control frames, but the peer waits for them
+	tuneRetransmission(raw) // inbound connections carry gRPC's flow-control frames back, and losing one stalls the peer
 	a := &inboundConn{Conn: raw, n: t.n}
 	err := t.n.admit(a)
 	var c net.Conn
@@ -236,7 +237,7 @@ func (a *inboundConn) peek() error {
 		return fmt.Errorf("the peer does not answer: %w", err)
 	}
 	switch first[0] {
-	case 'P', '{': // HTTP/2's preface, or a JSON NodeInfo
+	case 'P', '{': // the first byte of the HTTP/2 preface, or of a JSON discovery request
 		a.peeked = first
 		return nil
 	case 0x16:

@@ -85,7 +85,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	o := setup{security: secret(t, aSecret), change: func(o *NetworkOptions) { o.helloTimeout = waitTimeout }}
-	f.setAddress(2, "192.0.2.1:1") // so that 127.0.0.1 is an unknown host; no link dials server 2
+	f.setAddress(2, "192.0.2.1:1") // makes 127.0.0.1 an unknown host; server 2 is never dialed
 	a := f.listen(t, 1, []wire.ServerID{2, 3}, o)
 	a.publish()
 	var all []net.Conn
@@ -97,7 +97,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	if waiting := a.net.connLimiter.count(0); waiting != maxUnknownHosts {
 		t.Errorf("connections from unknown hosts = %d, want %d", waiting, maxUnknownHosts)
 	}
-	f.setAddress(3, closedPort(t)) // now 127.0.0.1 is a server's address
+	f.setAddress(3, closedPort(t)) // makes 127.0.0.1 a member's address
 	b := f.listen(t, 3, []wire.ServerID{1}, o)
 	wait.Until(t, "its address is known", func() bool {
 		c := raw(t, a)
@@ -178,7 +178,8 @@ func TestListen_ExplainsBindErrors(t *testing.T) {
 func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
-	a := f.start(t, 1, []wire.ServerID{2, 3, 4}, setup{timeout: time.Minute}) // longer than the test waits
+	// A timeout longer than the test waits, so that it never fires.
+	a := f.start(t, 1, []wire.ServerID{2, 3, 4}, setup{timeout: time.Minute})
 	b := f.start(t, 2, []wire.ServerID{1, 3, 4}, setup{timeout: time.Minute})
 	meet(t, a, b)
 	f.blackhole(1, 4, true)

@@ -36,7 +36,7 @@ func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 // Advertise sets the address that this server announces in its handshakes, in place of its address in the membership.
 func (n *Network) Advertise(address string) { n.advertised.Store(&address) }
 
-// Advertised returns what Advertise has set, or "".
+// Advertised returns the address that this server announces in its handshakes, or "" if Advertise has not set one.
 func (n *Network) Advertised() string {
 	if address := n.advertised.Load(); address != nil {
 		return *address
@@ -52,9 +52,9 @@ func (n *Network) Port() string {
 	return strconv.Itoa(n.addr.(*net.TCPAddr).Port)
 }
 
-// BindAdvertisedPort lets a server find its own quorum port when the seed addresses have different ports. It considers
-// the addresses that belong to this machine. Unless the server already listens on one of their ports, it also listens
-// on the first that is free. It binds at most one extra port. Calls must not run concurrently.
+// BindAdvertisedPort finds and binds this server's quorum port when the seed addresses have different ports. It
+// considers only the addresses of this machine. Unless the server already listens on one of their ports, it also
+// listens on the first that is free. It binds at most one extra port. Calls must not run concurrently.
 func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 	var ports []string
 	for _, address := range addresses {
@@ -66,7 +66,8 @@ func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 		return
 	}
 	for _, port := range ports {
-		if l, err := net.Listen(n.network(), ":"+port); err == nil { // otherwise another server on this machine has it
+		// A port that cannot be bound is assumed to belong to another server on this machine.
+		if l, err := net.Listen(n.network(), ":"+port); err == nil {
 			n.claimed.Store(&port)
 			n.o.Log.Info().Str("code", "quorum_port_discovered").Str("port", port).Msg("listening on the quorum port that discovery lists for this machine")
 			go func() { _ = n.server.Serve(l) }() // Serve returns when the gRPC server stops
@@ -77,7 +78,8 @@ func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 
 // isLocal reports whether a host has an address of this machine.
 func (n *Network) isLocal(ctx context.Context, host string) bool {
-	ips, _ := n.Resolver().LookupHost(ctx, host) // a host without addresses is not local; probes report the error
+	// A host that does not resolve is not local; discovery reports the error.
+	ips, _ := n.Resolver().LookupHost(ctx, host)
 	for _, ip := range ips {
 		if l, err := net.Listen("tcp", net.JoinHostPort(ip.String(), "0")); err == nil {
 			return l.Close() == nil
@@ -86,7 +88,8 @@ func (n *Network) isLocal(ctx context.Context, host string) bool {
 	return false
 }
 
-// myidHint selects the advice for an error message: self-managed servers have no myid file.
+// myidHint returns the advice for an error message about a wrong server id. Self-managed servers have no myid file, and
+// so get different advice than static ones.
 func (n *Network) myidHint(static, selfManaged string) string {
 	if n.o.SelfManaged {
 		return selfManaged

@@ -74,7 +74,8 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 	dial := func(want string) {
 		t.Helper()
 		earlier := p.dials
-		wait.Until(t, "a dial takes only one attempt", func() bool { // a second attempt would start with another address
+		// Within one dial, a second attempt would already use the next address.
+		wait.Until(t, "a dial takes only one attempt", func() bool {
 			p.dials = earlier
 			began := time.Now()
 			c, err := n.dial(t.Context(), nameOf(2))

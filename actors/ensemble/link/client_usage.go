@@ -31,7 +31,8 @@ func (n *Network) usageFor(caller net.Addr) json.RawMessage {
 func (n *Network) AskUsage(ctx context.Context, id wire.ServerID) (_ json.RawMessage, err error) {
 	for address := range strings.SplitSeq(n.address(id), "|") {
 		var answer peermsg.NodeInfo
-		// HealthCheck keeps older releases, which ignore UsageRequest, from mistaking this for a request to join.
+		// Older releases ignore UsageRequest. HealthCheck is set so that they do not mistake the message for a request
+		// to join.
 		if answer, err = n.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true, UsageRequest: true}); err != nil {
 			continue
 		}

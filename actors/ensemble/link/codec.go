@@ -16,7 +16,7 @@ import (
 // buffer.
 type codec struct {
 	encoding.CodecV2
-	last *atomic.Pointer[batchNames] // cached from the last batch decoded
+	last *atomic.Pointer[batchNames] // the type names, targets and senders of the last decoded batch
 }
 
 // batchNames caches the part of a MessageBatch that lists its type names, targets and senders. That part is the same in

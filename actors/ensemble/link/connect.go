@@ -69,8 +69,9 @@ func (n *Network) attemptOne(ctx context.Context, d net.Dialer, address string) 
 	return c, err
 }
 
-// connect calls attempt in a new goroutine at the interval given by again, until one call succeeds or fails, or the
-// context ends. It then cancels the other calls. errRTTTooHigh does not count as a failure.
+// connect dials repeatedly without waiting for earlier attempts: it starts a new attempt at the given interval, until
+// one succeeds or fails, or the context ends. It then cancels the other attempts. errRTTTooHigh does not count as a
+// failure.
 func connect(ctx context.Context, again time.Duration, attempt func(ctx context.Context, turn int) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -88,7 +89,7 @@ func connect(ctx context.Context, again time.Duration, attempt func(ctx context.
 		case first <- outcome{conn, err}:
 		case <-ctx.Done():
 			if err == nil {
-				_ = conn.Close() // nothing was sent on it
+				_ = conn.Close() // another attempt has won, and nothing was sent on this connection
 			}
 		}
 	}

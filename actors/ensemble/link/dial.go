@@ -171,7 +171,7 @@ func (s *outStream) RecvMsg(m any) error {
 		s.p.n.o.System.EventStream.Publish(&remote.EndpointTerminatedEvent{Address: nameOf(s.p.peer)})
 	})
 	s.p.n.peers.forget(s.p)
-	return io.EOF // the event has already told Remote that the stream has ended
+	return io.EOF // the event above has already told Proto.Actor's remote that the stream has ended
 }
 
 // answer waits, with a timeout, for the peer's connect response.
@@ -239,7 +239,8 @@ type outboundConn struct {
 func (d *outboundConn) Read(b []byte) (int, error) {
 	n, err := d.Conn.Read(b)
 	if n > 0 && !d.read.Swap(true) {
-		_ = d.SetReadDeadline(time.Time{}) // the other side has answered; if this call fails, the next read fails, too
+		// The peer has answered; if clearing the deadline fails, so does the next read.
+		_ = d.SetReadDeadline(time.Time{})
 	}
 	if err != nil && !d.read.Swap(true) && !errors.Is(err, net.ErrClosed) {
 		d.p.dialFailed(fmt.Errorf("%s: %w", d.hint, err))

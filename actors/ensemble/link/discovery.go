@@ -39,7 +39,8 @@ func (n *Network) OnHealth(f func() peermsg.Health) { n.onHealth.Store(&f) }
 func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	defer a.drop()
 	f, probe, health := n.onNodeInfo.Load(), n.onProbe.Load(), n.onHealth.Load()
-	if f == nil && probe == nil && health == nil { // this server is still recovering; the caller retries
+	// This server is still recovering its data, and the caller will retry.
+	if f == nil && probe == nil && health == nil {
 		return credentials.ErrConnDispatched
 	}
 	ctx, cancel := context.WithTimeout(n.done, n.o.helloTimeout)

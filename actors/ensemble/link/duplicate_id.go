@@ -13,7 +13,7 @@ import (
 type duplicate struct {
 	g     *gotHello
 	probe uint64        // sequence number of the heartbeat that the connected process must acknowledge
-	since time.Duration // when that heartbeat was sent, by the link's clock
+	since time.Duration // when that heartbeat was sent, on the link's pause-free clock
 }
 
 // challenge handles a second process that claims the peer's id. It checks whether the already connected process is

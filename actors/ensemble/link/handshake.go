@@ -29,7 +29,7 @@ func (l *Link) dial() {
 // sendHello sends the handshake message, which describes this server, carries its nonce and echoes the peer's nonce.
 func (l *Link) sendHello() { l.answer(l.theirs.Nonce) }
 
-// answer sends a Hello that echoes the given nonce.
+// answer sends a handshake message (Hello) that echoes the given nonce of the peer.
 func (l *Link) answer(echo uint64) {
 	h := l.hello()
 	h.EchoedNonce = echo
@@ -56,8 +56,8 @@ func (l *Link) hello() peermsg.Hello {
 	return h
 }
 
-// decide accepts (err is nil) or rejects a received Hello, and wakes the stream that waits for this verdict. It never
-// blocks: if an earlier link actor's verdict is still unread because the stream has ended, the new one is dropped.
+// decide accepts (err is nil) or rejects a received handshake message, and wakes the stream that waits for the verdict.
+// It never blocks. If the stream has ended without reading an earlier link actor's verdict, the new verdict is dropped.
 func (g *gotHello) decide(err error) {
 	select {
 	case g.verdict <- err:
@@ -80,10 +80,10 @@ func (l *Link) reached(c actor.Context, open bool) {
 	}
 }
 
-// onGotHello accepts a Hello, or refuses it.
+// onGotHello validates the peer's handshake message (Hello), and accepts or rejects the peer.
 func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 	if l.leaving {
-		return // no verdict: the peer retries, and may reach this server's next process
+		return // shutting down, so do not answer: the peer retries, and may reach this server's next process
 	}
 	if l.o.OnHello != nil {
 		l.o.OnHello(c, g.hello)
@@ -129,7 +129,8 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 		}
 	}
 	voters, differences := CompareMemberships(mine.Members, h.Members)
-	inLog := mine.ConfigVersion != 0 || h.ConfigVersion != 0 // reconfiguration through the log guarantees overlapping quorums
+	// With dynamic reconfiguration, joint consensus already guarantees that quorums overlap.
+	inLog := mine.ConfigVersion != 0 || h.ConfigVersion != 0
 	if voters > 1 && !inLog {
 		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s)",
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
@@ -150,7 +151,7 @@ func (l *Link) accept(c actor.Context, g *gotHello) {
 		l.in.close()
 	}
 	l.in, l.theirs = g.in, g.hello
-	defer g.decide(nil) // last, so that the stream's next frames find the link up
+	defer g.decide(nil) // accept the stream last, so that its next frames arrive after the link is up
 	l.peerConn.retryNow()
 	if l.connected && l.echoed != l.theirs.Nonce {
 		l.sendHello()

@@ -71,7 +71,8 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 		"members": {func(h *peermsg.Hello) {
 			h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}, peermsg.Member{ID: 4, Voter: true})
 		}, []string{"server 1", "server 2", "[1 2]", "[1 2 3 4]"}},
-		"members without this server": {func(h *peermsg.Hello) { // this server could become the leader of servers that do not list it
+		// Must be refused, or this server could lead servers that do not list it.
+		"members without this server": {func(h *peermsg.Hello) {
 			h.Members = []peermsg.Member{{ID: 2, Voter: true}, {ID: 3, Voter: true}}
 		}, []string{"server 1", "server 2", "[1 2]", "[2 3]"}},
 	} {
@@ -138,7 +139,7 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 	b.publish()
 	e := a.link(2, setup{})
 	e.check.Store(&no)
-	b.link(1, setup{}) // only this link sends Hellos
+	b.link(1, setup{}) // start the link on this side only, so that only this side sends Hellos
 	wait.Until(t, "asked again", func() bool { return asked.Load() >= 2 })
 	a.log.has(t, "ensemble X is not", `"level":"warn"`)
 	b.log.has(t, "ensemble X is not", "rejected_by_peer", `"level":"warn"`)
@@ -158,13 +159,13 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 // link to the first server stays up. When the first server stops, the second gets the link.
 func TestLink_RejectsDuplicateServerID(t *testing.T) {
 	t.Parallel()
-	o := setup{timeout: 10 * waitTimeout} // so that no link breaks because of silence
+	o := setup{timeout: 10 * waitTimeout} // a long timeout, so that no link goes down for missing heartbeats
 	f := newTestNetwork()
 	second := f.listen(t, 2, []wire.ServerID{1}, o)
 	a := f.start(t, 1, []wire.ServerID{2}, o)
 	first := f.start(t, 2, []wire.ServerID{1}, o)
 	meet(t, a, first)
-	second.link(1, o) // without publish: only the second server opens connections
+	second.link(1, o) // its address is not published, so only the second server dials
 	second.log.has(t, "id 2 is in use by another live server, at 127.0.0.1:", `"level":"warn"`)
 	a.log.has(t, "id 2 is in use by another live server")
 	exchange(t, a, first)
@@ -182,7 +183,7 @@ func TestLink_RejectsDuplicateServerID(t *testing.T) {
 // before PeerTimeout.
 func TestLink_RecoversQuicklyFromSilentRestart(t *testing.T) {
 	t.Parallel()
-	o := setup{timeout: 10 * waitTimeout} // silence by itself would take longer than the test waits
+	o := setup{timeout: 10 * waitTimeout} // a long timeout, so that the test fails if recovery depends on it
 	f := newTestNetwork()
 	second := f.listen(t, 2, []wire.ServerID{1}, o)
 	a := f.start(t, 1, []wire.ServerID{2}, o)

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// logged is a log that tests can read, and that go test -v also prints.
+// logged is a log buffer that tests can search. go test -v also prints its lines.
 type logged struct{ logtest.Buffer }
 
 func (l *logged) Write(p []byte) (int, error) {
@@ -79,7 +79,7 @@ type testNetwork struct {
 	mu    sync.Mutex
 	at    map[wire.ServerID]string // the servers' addresses, by id
 	conns map[*testConn]bool
-	holes map[[2]wire.ServerID]bool // everything from the first server to the second is lost
+	holes map[[2]wire.ServerID]bool // directed pairs of servers between which all traffic is dropped
 }
 
 func newTestNetwork() *testNetwork {
@@ -190,7 +190,7 @@ type testServer struct {
 	hello   atomic.Pointer[peermsg.Hello]
 	links   map[wire.ServerID]*testLink
 	closing sync.Once
-	dead    atomic.Bool // it cannot open connections
+	dead    atomic.Bool // the server cannot open connections any more
 }
 
 // testLink is a link of a testServer.
@@ -211,11 +211,11 @@ type setup struct {
 	timeout  time.Duration
 	bind     string
 	change   func(*NetworkOptions)
-	stepped  bool // the links' clocks advance only through testServer.tick
+	stepped  bool // the links' clocks advance only when the test calls tick
 }
 
-// tested wraps a link actor so that the test can run functions inside it. If stepped is set, it ignores the link's
-// timer.
+// tested wraps a link actor so that the test can run functions inside it. With a manual clock, it also drops the link's
+// timer messages.
 type tested struct {
 	*Link
 	stepped bool
@@ -281,13 +281,13 @@ func (f *testNetwork) listen(t testing.TB, id wire.ServerID, peers []wire.Server
 	addresses := map[wire.ServerID]string{}
 	for _, p := range peers {
 		members = append(members, peermsg.Member{ID: p, Voter: true})
-		addresses[p] = "" // f.address supplies this peer's address
+		addresses[p] = "" // the test network resolves this peer's address at dial time
 	}
 	s.hello.Store(&peermsg.Hello{ProcessID: incarnations.Add(1), Members: members,
 		RecordVersions: peermsg.VersionRange{Low: 1, High: 2}, ClusterVersions: peermsg.VersionRange{Low: 1, High: 1}})
 	options := NetworkOptions{System: s.system, Self: id, Bind: o.bind, Addresses: addresses, Resolve: f.address,
 		Security: o.security, Dial: f.dialer(id, &s.dead), Log: z,
-		PeerTimeout: 10 * waitTimeout} // so that gRPC does not end a connection because the machine is busy
+		PeerTimeout: 10 * waitTimeout} // long, so that gRPC's keepalive does not fire on a busy machine
 	if o.change != nil {
 		o.change(&options)
 	}

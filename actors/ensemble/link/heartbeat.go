@@ -16,9 +16,9 @@ const (
 // clock counts only the time in which this process was running, so that a local stall does not look like a peer's
 // timeout. If a tick is more than one interval late, only one interval is counted.
 type clock struct {
-	tick time.Duration // time between two calls of advance, if the process is not paused
+	tick time.Duration // expected interval between two calls of advance
 	last time.Time     // time of the last call to advance
-	now  time.Duration // time counted since start
+	now  time.Duration // running time since start, excluding stalls
 }
 
 func (k *clock) start(tick time.Duration) { k.tick, k.last = tick, time.Now() }

@@ -63,10 +63,10 @@ type inbound struct {
 	ctx      context.Context
 	pid      *actor.PID
 	peerConn *peerConn                 // state of the peer named in the stream's Hello
-	accepted bool                      // the link has accepted the stream
-	answers  int                       // number of replies that its unconfirmed Hellos have triggered; see maxAnswers
+	accepted bool                      // the link has accepted the stream's handshake
+	answers  int                       // handshake replies sent while the source address is unverified
 	refused  error                     // why the stream is being closed; nil while it is not
-	unread   []*remote.MessageEnvelope // the rest of the last batch
+	unread   []*remote.MessageEnvelope // frames of the last batch that have not been processed yet
 	passed   bool                      // the receiver actor has a frame that it has not acknowledged yet
 	answer   chan any
 	incoming
@@ -134,7 +134,8 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	case !in.accepted:
 		in.malformed(errors.New("the first frame is not a hello"))
 	default:
-		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID // Sender is a 1-based index
+		// Envelopes index into the batch's lists, and only Sender counts from 1.
+		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID
 		m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: &remote.MessageBatch{
 			TypeNames: frameTypes, Targets: []*actor.PID{in.n.quorum}, Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{e}}}
 		in.passed = true
@@ -187,7 +188,7 @@ func clip(s string) string { return s[:min(len(s), 40)] }
 // or an error.
 func (in *inbound) SendUserMessage(_ *actor.PID, answer any) { in.answer <- answer }
 
-// SendSystemMessage implements actor.Process: a stream needs none of these messages.
+// SendSystemMessage implements actor.Process. An inbound stream ignores system messages.
 func (*inbound) SendSystemMessage(*actor.PID, any) {}
 
 // Stop implements actor.Process.
@@ -268,7 +269,8 @@ func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
 	}
 	known := *h
 	if from, err := netip.ParseAddrPort(in.conn.RemoteAddr().String()); err == nil && !n.o.Security.authenticates() {
-		// The caller is unauthenticated, so it must not be able to make this server dial a third party.
+		// The caller is unauthenticated, so replace the host that it announces with its source IP. Otherwise it could
+		// make this server dial a third party.
 		known.Address = net.JoinHostPort(from.Addr().Unmap().String(), portNumber(h.Address))
 	}
 	if err := (*f)(known); err != nil {

@@ -28,7 +28,7 @@ import (
 type rawStream struct {
 	t       *testing.T
 	stream  remote.Remoting_ReceiveClient
-	refusal error // why there is no stream
+	refusal error // the error, if the stream could not be opened
 }
 
 func openStream(t *testing.T, address string, how credentials.TransportCredentials, more ...grpc.DialOption) *rawStream {
@@ -127,14 +127,14 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	elsewhere := closedPort(t)
 	of := func(f func(*remote.MessageBatch)) *remote.RemoteMessage { return framed(validHello(), f) }
 	for name, m := range map[string]*remote.RemoteMessage{
-		// Each of these six crashes an unguarded process.
+		// Each of the next six messages would crash a Proto.Actor remote that does not validate its input.
 		"unknown type":         of(func(b *remote.MessageBatch) { b.TypeNames[0] = "no.such.Type" }),
 		"type out of range":    of(func(b *remote.MessageBatch) { b.Envelopes[0].TypeId = 5 }),
 		"target out of range":  of(func(b *remote.MessageBatch) { b.Envelopes[0].Target = 5 }),
 		"serializer":           of(func(b *remote.MessageBatch) { b.Envelopes[0].SerializerId = 2 }),
 		"terminated nobody":    system("actor.Terminated", &actor.Terminated{}, quorum),
 		"terminated elsewhere": system("actor.Terminated", &actor.Terminated{}, here),
-		// Each of the others would reach something beyond the stream's own process.
+		// Without validation, each of the remaining messages would reach an actor that peers must not address.
 		"negative type":   of(func(b *remote.MessageBatch) { b.Envelopes[0].TypeId = -1 }),
 		"negative target": of(func(b *remote.MessageBatch) { b.Envelopes[0].Target = -1 }),
 		"json":            of(func(b *remote.MessageBatch) { b.Envelopes[0].SerializerId = 1 }),
@@ -301,7 +301,7 @@ func (s *testServer) bare(peer wire.ServerID, f func(*Link) []byte) {
 		close(done)
 	}
 	e.onHello.Store(&onHello)
-	s.send(peer, &connected{}) // makes the link say hello, and so call onHello on its goroutine
+	s.send(peer, &connected{}) // makes the link actor send a Hello, which runs the hook on the actor's goroutine
 	receive(s.t, "the frame goes out", done)
 }
 

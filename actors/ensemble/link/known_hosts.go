@@ -18,8 +18,8 @@ type hosts struct {
 	n       *Network
 	mu      sync.Mutex
 	known   map[netip.Addr][]wire.ServerID
-	at      time.Time     // when the known map was resolved; zero if it is stale
-	changes int           // number of calls of expire
+	at      time.Time     // when the cached addresses were resolved; zero if they are stale
+	changes int           // number of cache invalidations, to detect one during a lookup
 	looking chan struct{} // closed when the lookup in progress is done
 }
 
@@ -101,7 +101,7 @@ func (h *hosts) resolveAll() map[netip.Addr][]wire.ServerID {
 			var ips []netip.Addr
 			for _, host := range p.hosts() {
 				more, err := h.n.Resolver().LookupHost(ctx, host)
-				if err != nil { // a failed dial logs it as a warning
+				if err != nil { // not logged here, because the next dial logs the failure as a warning
 					h.n.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("name does not resolve")
 				}
 				ips = append(ips, more...)

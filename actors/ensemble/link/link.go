@@ -55,9 +55,9 @@ type Link struct {
 	refused     repeatFilter // limits log lines about being rejected by the peer
 	differences repeatFilter // limits log lines about membership differences
 
-	id        uint64 // the nonce of the outbound direction; new for each attempt
+	id        uint64 // this server's handshake nonce; new for each connection attempt
 	connected bool   // the stream to the peer is open
-	echoed    uint64 // the peer's nonce that the last Hello on that stream echoed
+	echoed    uint64 // the peer's nonce that this server has most recently echoed
 	in        *inbound
 	theirs    peermsg.Hello // the last Hello accepted from the peer
 	duplicate *duplicate
@@ -67,11 +67,11 @@ type Link struct {
 	maxMessage uint64 // maximum size of an inbound message, as announced in the last Hello sent
 
 	clock   clock
-	seen    uint64        // number of frames received when noteFrames was last called
-	heard   time.Duration // when a frame from the peer was last noticed, by the link's clock
+	seen    uint64        // number of frames received as of the last liveness check
+	heard   time.Duration // when a frame from the peer was last noticed, on the link's pause-free clock
 	acked   uint64        // number of frames that the peer says it has received
-	ackedAt uint64        // when the peer first reported that count, in milliseconds by its clock; 0 if it has not
-	since   time.Duration // when connected or up last changed, by the link's clock
+	ackedAt uint64        // when the peer first reported that count, in ms on its clock; 0 if never
+	since   time.Duration // when the stream or the link last went up or down
 	backoff time.Duration
 	redials uint64
 }
@@ -126,7 +126,7 @@ func (l *Link) Receive(c actor.Context) {
 
 func (l *Link) onStarted(c actor.Context) {
 	if l.peerConn = l.o.Network.peers.get(l.o.Peer); l.peerConn == nil {
-		return // the peer has been removed since the link was spawned, so the next message stops the link
+		return // the peer was removed after this actor was spawned, and a stop message is on its way
 	}
 	l.clock.start(min(l.o.PeerTimeout/heartbeatsPerTimeout, maxPause))
 	l.tickLater(c)

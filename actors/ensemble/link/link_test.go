@@ -174,14 +174,15 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a := f.start(t, 1, []wire.ServerID{2}, setup{timeout: time.Minute})
-	processes := make([]*testServer, 4) // start all listeners before any traffic; see the mutex starting
+	// Start all listeners before any traffic, because starting one sets gRPC's global logger.
+	processes := make([]*testServer, 4)
 	for i := range processes {
 		processes[i] = f.listen(t, 2, []wire.ServerID{1}, setup{})
 	}
 	for i, b := range processes {
 		if i > 0 {
 			processes[i-1].close()
-			receive(t, "down", a.links[2].downs) // receive waits for less than the timeout
+			receive(t, "down", a.links[2].downs) // arrives well before PeerTimeout, or receive would fail
 		}
 		b.publish()
 		b.link(1, setup{timeout: time.Minute})
@@ -223,7 +224,8 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 				t.Errorf("the link timed out after %d ticks, want %d", ticks, heartbeatsPerTimeout+1)
 			}
 			here, there := receive(t, "down here", a.links[2].downs), receive(t, "down there", b.links[1].downs)
-			if !strings.Contains(here.Error()+there.Error(), "received") { // one side notices the silence, and the other one that a stream ends
+			// One side reports the silence, and the other one only that a stream has ended.
+			if !strings.Contains(here.Error()+there.Error(), "received") {
 				t.Errorf("down for another reason: %v, %v", here, there)
 			}
 			for _, w := range ways {
@@ -307,7 +309,7 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	if err := receive(t, "down", a.links[2].downs); !errors.Is(err, ErrGoodbye) {
 		t.Errorf("got %v, want ErrGoodbye", err)
 	}
-	b.close() // it would wait only a moment for the goodbye to be sent
+	b.close() // waits briefly for the goodbye frame to be sent
 	if m := receive(t, "the last message", a.links[2].got); string(m) != "last" {
 		t.Errorf("received %q, want \"last\"", m)
 	}

@@ -2,7 +2,8 @@ package link
 
 import "troupe/wire/peermsg"
 
-// Accepts, from the link's owner. Messages for the peer go to the sender, as role.Send.
+// Accepts these messages from the actor that owns the link. Messages for the other server bypass the link actor: see
+// Network.Sender.
 type (
 	// Disconnect takes the link down. The two servers then reconnect and repeat the handshake.
 	Disconnect struct{ Reason string }
@@ -11,7 +12,7 @@ type (
 	Goodbye struct{}
 )
 
-// Accepts, from the network's goroutines: messages about the streams.
+// Accepts these reports about the gRPC streams from the network's goroutines.
 type (
 	// connected reports that the stream to the peer is open.
 	connected struct{}
@@ -32,8 +33,8 @@ type (
 		in      *inbound
 		payload []byte
 	}
-	// broken reports a failure of one direction: either reading from the stream in, or sending on the link whose nonce
-	// is link.
+	// broken reports that one direction of the link has failed. It identifies either the inbound stream that could not
+	// be read, or the nonce of the outbound direction that could not send.
 	broken struct {
 		in   *inbound
 		link uint64
@@ -46,10 +47,10 @@ type (
 	}
 )
 
-// Accepts, from other servers: what the actor quorum gets.
+// Accepts these messages from other servers. They go to the receiver actor that all links share.
 type (
-	// frame is a frame received from a peer. Its actor sender is the inbound stream. It aliases the buffer of the gRPC
-	// message that carried it.
+	// frame is a frame received from a peer. It aliases the buffer of the gRPC message that carried it, and the
+	// message's sender is the inbound stream.
 	frame []byte
 )
 

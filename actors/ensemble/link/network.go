@@ -41,7 +41,7 @@ type NetworkOptions struct {
 	// PeerTimeout is how long a peer may be silent before its link goes down. A dial whose round trip takes longer is
 	// aborted. 0 means no limit.
 	PeerTimeout time.Duration
-	// Dial replaces net.Dialer.
+	// Dial opens connections to peers. If it is nil, net.Dialer is used.
 	Dial     func(ctx context.Context, peer wire.ServerID, addr string) (net.Conn, error)
 	Log      zerolog.Logger
 	Counters *Counters // the metrics to update; nil creates private ones
@@ -75,18 +75,18 @@ type Network struct {
 	onUsage        atomic.Pointer[func() json.RawMessage]
 	connLimiter    connLimiter
 	streams        atomic.Uint64   // counter for the process names of inbound streams
-	refusalFilters [2]sharedFilter // limits log lines about rejected connections, by inboundConn.quota
+	refusalFilters [2]sharedFilter // limit log lines about rejected connections: [0] unknown hosts, [1] members
 	advertised     atomic.Pointer[string]
-	claimed        atomic.Pointer[string] // an additional listening port: see BindAdvertisedPort
+	claimed        atomic.Pointer[string] // the extra quorum port that BindAdvertisedPort has bound, or nil
 	done           context.Context        // ends when the network is closed
 	end            context.CancelFunc
 }
 
 const (
 	defaultHelloTimeout = 5 * time.Second
-	stepTimeout         = 500 * time.Millisecond // the initial timeout of one connection step: see dialTimeout
-	maxTimeoutDoublings = 3                      // how often that timeout may double
-	connectTimeout      = 20 * time.Second       // the timeout of all steps together
+	stepTimeout         = 500 * time.Millisecond // initial timeout of each step of connecting, such as the TCP dial
+	maxTimeoutDoublings = 3                      // how often stepTimeout may double after dials that time out
+	connectTimeout      = 20 * time.Second       // timeout of a whole connection attempt
 	goodbyeTime         = 100 * time.Millisecond
 )
 

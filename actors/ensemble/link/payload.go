@@ -20,7 +20,7 @@ const fieldValue = 1
 
 // payload is a BytesValue that is already encoded.
 type payload struct {
-	protoreflect.Message // an empty BytesValue, which supplies the type name
+	protoreflect.Message // an empty BytesValue, which supplies the protobuf type name
 	encoded              []byte
 }
 

@@ -18,23 +18,23 @@ import (
 type peerConn struct {
 	n      *Network
 	peer   wire.ServerID
-	pid    *actor.PID // PID of the peer's receiver actor
-	sender *actor.PID // the process that messages for the peer are sent to
+	pid    *actor.PID // PID of the actor on the other server that receives frames
+	sender *actor.PID // the actor process that writes messages to this peer
 
 	linked atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
 
 	mu            sync.Mutex
-	link          *actor.PID // the link's actor; nil: there is none at the moment
+	link          *actor.PID // the link actor; nil while there is none
 	out           outgoing
 	state         connState
 	retired       bool          // the peer was removed, so no new stream may be opened
 	stream        *outStream    // the stream that is opening or open
-	pending       *gotHello     // the newest Hello that waits for the link's verdict
+	pending       *gotHello     // the newest handshake message that the link actor has yet to accept or reject
 	sentID        uint64        // the nonce in the Hello that was last sent
 	goodbye       chan struct{} // closed when the stream that carried a goodbye ends; nil if none was sent
 	slow          int           // consecutive dial timeouts, capped at maxTimeoutDoublings
 	dials         int           // number of dials since a stream was open
-	failing       time.Time     // time since which all dials have failed; zero: the last one succeeded
+	failing       time.Time     // since when all dials have failed; zero if the last one succeeded
 	dialLogFilter sharedFilter  // limits log lines about failed dials
 	lastError     string        // why the link is down; "" while it is up
 }
@@ -44,7 +44,7 @@ type connState uint8
 
 const (
 	idle    connState = iota // there is no stream; Proto.Actor's remote opens one for the first frame
-	dialing                  // the stream is opening; only one Hello may wait, since the remote's queue is unbounded
+	dialing                  // the stream is opening; only one Hello may be queued, as the queue is unbounded
 	open
 	ending // the stream is closing; a frame sent now would make the remote open another one
 )
@@ -228,8 +228,8 @@ func (p *peerConn) published() {
 	}
 }
 
-// ended records that the stream has ended, and calls forget, which removes the stream from the remote. No frame can be
-// sent during that call.
+// ended records that the outbound stream has ended, and calls forget, which removes the stream from Proto.Actor's
+// remote. No frame can be sent during that call.
 func (p *peerConn) ended(s *outStream, why error, forget func()) {
 	p.mu.Lock()
 	if p.stream != s {
@@ -258,13 +258,13 @@ func (p *peerConn) ended(s *outStream, why error, forget func()) {
 // outStream wraps an outbound gRPC stream. If the stream cannot be opened, outStream tells Proto.Actor's remote that it
 // opened and then broke, because the remote would pause for two seconds after a failed attempt.
 type outStream struct {
-	grpc.ClientStream // nil if it could not be opened
+	grpc.ClientStream // nil if the stream could not be opened
 	p                 *peerConn
 	conn              *grpc.ClientConn
 	ctx               context.Context
 	cancel            context.CancelFunc
-	failed            error // why it could not be opened
-	answered          bool  // used by the receiving goroutine only
+	failed            error // why the stream could not be opened
+	answered          bool  // the peer's connect response was awaited; only for the receiving goroutine
 	announced         chan struct{}
-	announce          func() // closes announced, once
+	announce          func() // idempotently signals that the remote has published the stream as connected
 }

@@ -15,8 +15,8 @@ type peerConns struct {
 	conns     map[wire.ServerID]*peerConn
 	former    map[wire.ServerID]*peerConn // removed peers that still have a stream; reused if they are added again
 	addresses map[wire.ServerID]string
-	located   map[wire.ServerID]string // overrides of addresses: see OverrideAddress
-	started   bool                     // the actor system has its address, so that processes can be registered
+	located   map[wire.ServerID]string // addresses that discovery has found, which override the configured ones
+	started   bool                     // the actor system has its address, so sender processes can be registered
 }
 
 // maxServers limits the number of known peers. Once it is reached, connections from further non-members are rejected.
@@ -94,11 +94,12 @@ func (t *peerConns) start() {
 
 // addSender registers the process that messages for the peer are sent to.
 func (p *peerConn) addSender() {
-	p.sender, _ = p.n.o.System.ProcessRegistry.Add(sender{p}, "sender-to-"+nameOf(p.peer)) // no other process has this name
+	// Cannot fail, because the name is unique.
+	p.sender, _ = p.n.o.System.ProcessRegistry.Add(sender{p}, "sender-to-"+nameOf(p.peer))
 }
 
-// remove forgets a server. It removes the sender's process while it holds the lock, since put may register
-// another one with the same name after that.
+// remove deletes a peer. It unregisters the peer's sender process while it holds the lock, because a concurrent put may
+// register a new process under the same name.
 func (t *peerConns) remove(id wire.ServerID) *peerConn {
 	t.mu.Lock()
 	defer t.mu.Unlock()

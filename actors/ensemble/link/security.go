@@ -46,7 +46,7 @@ var derivedKeys sync.Map // sha256 of a secret -> ed25519.PrivateKey
 
 // secretKeys are the keys that are derived from quorum secrets.
 type secretKeys struct {
-	certificate tls.Certificate     // with the key that this server uses
+	certificate tls.Certificate     // a self-signed certificate with the key that this server presents
 	accepted    []ed25519.PublicKey // the keys that peers may use, including this server's
 }
 

@@ -129,7 +129,7 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	for name, c := range map[string]struct {
 		a, b     Security
-		inA, inB []string // words that the logs must have
+		inA, inB []string // words that the log of each server must contain
 	}{
 		"two secrets": {secret(t, aSecret), secret(t, anotherSecret), []string{"secrets"}, []string{"secrets"}},
 		"secret and none": {secret(t, aSecret), AuthByAddress(), []string{"does not use TLS"},
@@ -151,7 +151,8 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 			a.log.has(t, append(c.inA, `"warn"`, `"from":"127.0.0.1`, "address of server 2")...)
 			b.log.has(t, append(c.inB, `"warn"`, `"from":"127.0.0.1`, "address of server 1")...)
 			a.log.has(t, `"peer":2`, `"address":"127.0.0.1:`, "cannot be reached")
-			b.log.has(t, `"peer":1`, `"address":"127.0.0.1:`, "server") // cannot be reached, or refuses this one
+			// The line says either that the peer is unreachable, or that it refuses this server.
+			b.log.has(t, `"peer":1`, `"address":"127.0.0.1:`, "server")
 			wait.Until(t, "many attempts", func() bool {
 				return a.net.Counters().DialFailures.Load() > 3 && b.net.Counters().RejectedConns.Load() > 3
 			})
@@ -224,7 +225,7 @@ func TestSecurity_IdentifiesPeersByCurrentAddress(t *testing.T) {
 	f := newTestNetwork()
 	f.setAddress(2, closedPort(t))
 	f.setAddress(3, "192.0.2.7:1")
-	a := f.listen(t, 1, []wire.ServerID{2, 3}, setup{}) // without links: nothing is sent to these addresses
+	a := f.listen(t, 1, []wire.ServerID{2, 3}, setup{}) // start no links, so that nothing is sent to these addresses
 	unlisted := func() bool {
 		c := raw(t, a)
 		defer c.Close()

@@ -24,7 +24,7 @@ func (l sender) SendUserMessage(_ *actor.PID, message any) {
 	}
 }
 
-// SendSystemMessage implements actor.Process: a sender needs none of these messages.
+// SendSystemMessage implements actor.Process. A sender ignores system messages.
 func (sender) SendSystemMessage(*actor.PID, any) {}
 
 // Stop implements actor.Process.
@@ -33,9 +33,9 @@ func (sender) Stop(*actor.PID) {}
 // outgoing is the state of the outbound direction.
 type outgoing struct {
 	up         bool
-	link       uint64 // the nonce of this direction
+	link       uint64 // the handshake nonce that outbound frames carry
 	sent       uint64 // number of frames sent
-	maxMessage uint64 // bytes of the longest message that the peer accepts
+	maxMessage uint64 // the peer's maximum message size, in bytes
 }
 
 // sendMessages sends messages, as many in each frame as fit.
@@ -134,9 +134,9 @@ func (p *peerConn) end() {
 type incoming struct {
 	mu       sync.Mutex // held while messages are delivered, so that none is delivered after end
 	up       bool
-	link     uint64        // the nonce of this direction
+	link     uint64        // the handshake nonce that inbound frames must carry
 	received atomic.Uint64 // number of frames received
-	limit    uint64        // bytes of the longest message that is accepted
+	limit    uint64        // this server's maximum message size, in bytes
 	joining  reassembly
 	deliver  func([]byte) error
 }

@@ -2,8 +2,8 @@ package link
 
 import "troupe/wire/peermsg"
 
-// OnProbe sets the handler of split-brain probes: discovery requests in which another server describes its history
-// (peermsg.Lineage). If f is nil, such probes go to the handler set by OnNodeInfo.
+// OnProbe sets the handler of split-brain probes: discovery requests in which another server describes its cluster id,
+// history and configuration. If f is nil, such probes go to the handler set by OnNodeInfo.
 func (n *Network) OnProbe(f func(DiscoveryCaller) peermsg.NodeInfo) {
 	if f == nil {
 		n.onProbe.Store(nil)

@@ -45,7 +45,7 @@ func startRemote(system *actor.ActorSystem, c *remote.Config) (remote.RemotingSe
 	if err != nil {
 		return nil, err
 	}
-	defer r.Shutdown(false) // only stops that server
+	defer r.Shutdown(false) // stops only the temporary loopback server, not the remote's actors
 	conn, err := grpc.NewClient("passthrough:///"+c.Address(), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
 	if err != nil {
 		return nil, err

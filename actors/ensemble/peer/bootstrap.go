@@ -16,7 +16,7 @@ import (
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	elsewhere map[wire.ServerID]bool // servers without a link that have, or may have, data
+	elsewhere map[wire.ServerID]bool // unconnected servers that have, or may have, data
 	asking    map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
@@ -80,7 +80,7 @@ func (p *Peer) onAsked(c actor.Context, m *asked) {
 	case !m.hasData || p.node.Notification(m.peer) != nil:
 	case m.alone:
 		p.learn(c, m.peer, "")
-	default: // the data may belong to this ensemble: its Hello will show that
+	default: // the data may belong to this ensemble, so wait for that server's handshake
 		p.await(c, m.peer, false)
 	}
 }

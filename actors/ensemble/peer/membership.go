@@ -40,8 +40,8 @@ type Ensemble interface {
 	// CheckUnrelatedData returns an error if both this server and the sender of h have data, and their histories are
 	// unrelated.
 	CheckUnrelatedData(h peermsg.Hello) error
-	// BootstrappedWithout records that the ensemble bootstrapped empty while these voters were unreachable. The warning
-	// about each persists, across restarts, until it connects.
+	// BootstrappedWithout records that the ensemble bootstrapped empty while these voters were unreachable. Operators
+	// are warned about each of them, also after restarts, until it connects.
 	BootstrappedWithout([]wire.ServerID)
 	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
 	// clears it.
@@ -99,7 +99,8 @@ func (p *Peer) onUnknownPeer(c actor.Context, m *UnknownPeer) {
 	if p.links[m.ID] != nil || p.node.Stopped() {
 		return
 	}
-	p.o.Ensemble.SetNonMemberAddress(m.ID, m.Address) // Forget may have deleted the address since the server asked
+	// Set the address again, because ForgetAddress may have deleted it in the meantime.
+	p.o.Ensemble.SetNonMemberAddress(m.ID, m.Address)
 	p.spawnLink(c, m.ID)
 	later(c, unknownPeerTimeout, &silent{m.ID})
 }
@@ -113,7 +114,8 @@ func (p *Peer) dropUnknownPeer(c actor.Context, id wire.ServerID) {
 
 // onConfigured puts a new membership in effect.
 func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
-	p.position.Config, p.position.Tail = m.Config, nil // role.Ended later returns the uncommitted records
+	// Drop the stale uncommitted records; the role returns the current ones when it ends.
+	p.position.Config, p.position.Tail = m.Config, nil
 	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Msg("the membership has changed")
 	if p.o.Ensemble != nil {

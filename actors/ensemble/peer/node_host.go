@@ -113,7 +113,7 @@ func (h host) Leave() {
 	for _, l := range h.links {
 		h.c.Send(l, &link.Goodbye{})
 	}
-	// Stopped passes through the log actor, so that every applied record is in the log before the replica closes it.
+	// Route the reply through the log actor, so that every applied record is durable before the replica closes the log.
 	h.c.Send(h.o.Log, &txlog.Barrier{To: h.c.Parent(), Message: &Stopped{}})
 }
 

@@ -29,11 +29,11 @@ import (
 type Options struct {
 	Self          wire.ServerID
 	Ensemble      Ensemble         // nil for a standalone server
-	Leader        leader.Options   // template: the peer fills in the fields that change with each role
-	Follower      follower.Options // template for the follower's options, filled in like Leader
+	Leader        leader.Options   // template for the leader's options, completed after each election
+	Follower      follower.Options // template for the follower's options, completed after each election
 	Log           *actor.PID
 	LocalSessions *clients.LocalSessions // the local sessions; nil if they are disabled
-	CarryOver     zab.CarryOver          // the log state found by recovery
+	CarryOver     zab.CarryOver          // the last applied zxid and the uncommitted records, from recovery
 	// TrustEmpty makes this server's vote count even if its disk was emptied and it may have lost acknowledged writes
 	// (trustEmptyServers=true).
 	TrustEmpty       bool
@@ -49,8 +49,8 @@ type Options struct {
 type Peer struct {
 	o                 Options
 	links             map[wire.ServerID]*actor.PID
-	senders           *role.Senders             // the sender process of each link
-	route             atomic.Pointer[actor.PID] // the role that links deliver to directly; nil if they deliver to the peer
+	senders           *role.Senders             // for each other server, the actor process that sends to it
+	route             atomic.Pointer[actor.PID] // the leader or follower that gets peer messages directly, or nil
 	clusterVersion    atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
 	reachable         map[wire.ServerID]bool
 	clusterVersions   map[wire.ServerID]uint8 // the highest cluster version that each reachable server supports
@@ -58,9 +58,9 @@ type Peer struct {
 	imported          map[wire.ServerID]bool  // servers that hold only restored or imported data
 	elector           *actor.PID
 	role              *actor.PID
-	has               peermsg.LogPosition // the role's log position when it started serving
+	has               peermsg.LogPosition // this server's log position when it started serving
 	readOnly          *actor.PID          // serves reads while there is no leader; nil once it has stopped
-	created           []wire.SessionID    // sessions committed under roles that never served; see serve
+	created           []wire.SessionID    // sessions created while not serving, to be marked as global
 	position          zab.Position
 	node              *node.Machine               // decides whether this server votes, leads and serves
 	status            atomic.Pointer[node.Status] // the latest status of node, for the links' goroutines
@@ -202,7 +202,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 			info.ClusterVersion, info.HoldsClusterVersion = uint8(clusterVersion.Load()), config.HoldsClusterVersion(hello.Load().Settings)
 		}
 		_, notified := m.(*peermsg.Notification)
-		if joins || notified { // this server may have received data since the link came up
+		if joins || notified { // check again, because this server may have received data since the handshake
 			if err := p.o.Ensemble.CheckUnrelatedData(*hello.Load()); err != nil {
 				return err
 			}

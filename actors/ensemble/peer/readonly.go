@@ -15,7 +15,7 @@ type ReadOnlyOptions struct {
 	OnStart         func()        // called when the server begins to serve reads
 }
 
-// Messages to the replica.
+// Messages to the parent, the replica actor.
 type (
 	// ServingReadOnly says that Role serves read-only clients until there is a leader.
 	ServingReadOnly struct{ Role *actor.PID }

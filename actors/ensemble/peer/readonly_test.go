@@ -39,7 +39,7 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	})
 	o := standaloneOptions(s, answeringLog(s))
 	o.Leader.Tree, o.Follower.Tree = nodes.PID, nodes.PID
-	o.CarryOver.Config.Voters = []wire.ServerID{1, 2} // and server 2 cannot be reached
+	o.CarryOver.Config.Voters = []wire.ServerID{1, 2} // server 2 is unreachable, so there is no quorum
 	o.CarryOver.ClusterVersion = schema.MaxClusterVersion
 	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, OnStart: func() {}}
 	o.Leader.LocalSessions = true

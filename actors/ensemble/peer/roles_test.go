@@ -99,7 +99,7 @@ func TestPeer_HaltsIfNoQuorumAgreesOnATree(t *testing.T) {
 		t.Errorf("reason = %q, want a digest mismatch", got)
 	}
 	s.SendToActor(&Shutdown{})
-	next[*Stopped](t, s) // and nothing in between
+	next[*Stopped](t, s) // no other message may precede Stopped
 }
 
 // TestPeer_RebuildsFromReceivedSnapshot: once the leader's snapshot is on disk, the replica is asked to restart from

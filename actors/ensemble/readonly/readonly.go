@@ -29,7 +29,7 @@ type (
 type Options struct {
 	Self           wire.ServerID
 	Tree           *actor.PID
-	Local          *clients.LocalSessions // owned by this actor until it has stopped; nil if the server keeps none
+	Local          *clients.LocalSessions // the local sessions, owned by this actor; nil if they are disabled
 	ClusterVersion uint8                  // cluster version of the last record applied
 	WallMillis     int64                  // wall clock, milliseconds since 1970
 }

@@ -32,10 +32,10 @@ import (
 )
 
 const (
-	askInterval   = 500 * time.Millisecond // between two rounds of health checks of the peers
+	askInterval   = 500 * time.Millisecond // interval at which the peers' health is polled
 	askTimeout    = 2 * time.Second
 	lookupTimeout = 10 * time.Second
-	logInterval   = 30 * time.Second // between repeated log lines while the repair waits for the same reason
+	logInterval   = 30 * time.Second // interval at which a repeated reason for waiting is logged
 	// maxAddresses limits the number of peer addresses that are collected from health check responses.
 	maxAddresses = 256
 )
@@ -187,7 +187,8 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 	var all sync.WaitGroup
 	for i, address := range addresses {
 		all.Go(func() {
-			if info, err := q.Network.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true}); err == nil { // a peer without an answer does not count
+			// A peer that does not answer does not count as healthy.
+			if info, err := q.Network.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true}); err == nil {
 				answers[i] = info.Health
 			}
 		})
@@ -213,7 +214,8 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 func (q *questioner) seeds(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	addresses, _ := q.Network.Resolver().ResolveSeeds(ctx, q.Config.Gather.Names) // the last known members are asked in any case
+	// Ignore DNS errors, because the last known members are asked anyway.
+	addresses, _ := q.Network.Resolver().ResolveSeeds(ctx, q.Config.Gather.Names)
 	return addresses
 }
 

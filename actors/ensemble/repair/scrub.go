@@ -33,7 +33,7 @@ func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal
 	interval := r.Config.ScrubInterval
 	nextScrub, nextTrim := time.Now().Add(min(interval, housekeepingInterval)), time.Now()
 	var damage error
-	var q *questioner // nil unless there is damage that may be repaired
+	var q *questioner // polls the peers; nil until the scrub finds repairable damage
 	for {
 		if !time.Now().Before(nextTrim) {
 			r.trimQuarantine()

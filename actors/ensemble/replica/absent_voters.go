@@ -28,7 +28,8 @@ func (e *ensemble) warnAbsentVoters(unreachableAtBootstrap []wire.ServerID) {
 	}
 }
 
-// BootstrappedWithout implements peer.Ensemble.
+// BootstrappedWithout implements peer.Ensemble. It persists which voters were unreachable when the ensemble
+// bootstrapped empty, and warns about them.
 func (e *ensemble) BootstrappedWithout(unreachableAtBootstrap []wire.ServerID) {
 	if len(unreachableAtBootstrap) > 0 {
 		e.warnAbsentVoters(unreachableAtBootstrap)

@@ -37,7 +37,7 @@ type bootstrapRun struct {
 	info         atomic.Pointer[peermsg.NodeInfo] // the current discovery response
 	own          string                           // this server's address; "" while it is not known
 	callers      callers
-	listenUntil  time.Time // wait for probes from existing members until then; see node.ListenTime
+	listenUntil  time.Time // do not bootstrap before this time, so that an existing ensemble can probe this server
 	loggedReason string    // the last reason logged
 	began        time.Time
 }
@@ -111,7 +111,7 @@ type roundHost struct {
 	*bootstrapRun
 	ctx   context.Context
 	pause time.Duration
-	err   error // ends the bootstrap
+	err   error // an error that ends the bootstrap
 }
 
 // PersistState implements bootstrap.Host.
@@ -119,7 +119,7 @@ func (h *roundHost) PersistState() { h.err = h.store() }
 
 // Join implements bootstrap.Host.
 func (h *roundHost) Join(leader string, info peermsg.NodeInfo) {
-	h.info.Store(&info) // the leader calls back to verify the request
+	h.info.Store(&info) // publish the request, because the leader calls back to verify it
 	var step bootstrap.Step
 	if answer, err := h.exchange(h.ctx, leader, info); err != nil {
 		step = h.bootstrapper.JoinAnswered(leader, nil, err.Error())
@@ -158,7 +158,8 @@ func (g *bootstrapRun) report(w bootstrap.Wait) {
 	if why.Text != g.loggedReason {
 		g.loggedReason = why.Text
 		level := zerolog.WarnLevel
-		if w.Cause == bootstrap.AwaitingProbes || w.Cause == bootstrap.AwaitingAgreement { // part of every first start
+		// These waits are a normal part of every first start.
+		if w.Cause == bootstrap.AwaitingProbes || w.Cause == bootstrap.AwaitingAgreement {
 			level = zerolog.InfoLevel
 		}
 		g.o.Log.WithLevel(level).Str("code", why.Code).Msg("no clients are served: " + why.Text)

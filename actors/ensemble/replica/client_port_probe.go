@@ -45,7 +45,7 @@ func (e *ensemble) ask(ctx context.Context, id wire.ServerID) (a clientProbe, ha
 	}
 	cfg, s := e.r.o.Config, servers[i]
 	plain, secure := s.ClientPort, s.SecurePort
-	if plain == 0 && secure == 0 { // servers usually have the same ports
+	if plain == 0 && secure == 0 { // the peer's client ports are unknown, so assume that they equal this server's
 		plain, secure = cfg.ClientPort, cfg.Secure.Port
 	}
 	a.own = []int{cfg.ClientPort, cfg.Secure.Port}
@@ -81,7 +81,7 @@ type clientProbe struct {
 // ask reports whether a server with data answers at a client port. It tries plaintext, then TLS.
 func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 	address := net.JoinHostPort(host, strconv.Itoa(port))
-	// The certificate is not verified: only the result of this probe depends on the server's identity.
+	// Skip certificate verification: the probe sends no secret, and only its result depends on the server's identity.
 	secured := &tls.Config{InsecureSkipVerify: true, Certificates: a.certificates}
 	for _, terms := range []*tls.Config{nil, secured} {
 		dial := func(ctx context.Context, _ string) (net.Conn, error) { return a.dial(ctx, address, terms) }
@@ -110,7 +110,7 @@ func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Confi
 	}
 	here, there := c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)
 	if here.IP.Equal(there.IP) && slices.Contains(a.own, there.Port) {
-		_ = c.Close() // nothing was sent on it
+		_ = c.Close() // the error is irrelevant, because nothing was sent
 		return nil, net.ErrClosed
 	}
 	if terms != nil {
@@ -165,6 +165,6 @@ func greets(ctx context.Context, address string, dial dialer) bool {
 	if err != nil {
 		return false
 	}
-	_ = c.Close(ctx) // if this fails, the session expires later
+	_ = c.Close(ctx) // if closing the probe's session fails, it expires later
 	return true
 }

@@ -31,11 +31,11 @@ type ensemble struct {
 	r                      *Replica
 	m                      *recovered
 	list                   atomic.Pointer[serverlist.Membership]
-	version                atomic.Uint64 // config version of list; 0 if list comes from the configuration file
+	version                atomic.Uint64 // version of the active membership; 0 if it comes from zoo.cfg
 	loggedDifferences      sync.Map      // per server: the settings differences that were last logged
 	storing                sync.Mutex    // serializes writes of membership files
 	unreachableAtBootstrap sync.Map      // voters that were unreachable at bootstrap and have not connected since
-	memberState                          // used by self-managed servers
+	memberState                          // stored id and membership; only for self-managed servers
 	origin                 atomic.Uint64 // last zxid of the imported data; 0 if nothing was imported
 	restored               restored
 }
@@ -60,8 +60,8 @@ func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A new membership is written to the configuration files once it is committed, possibly before the log has recorded
-	// that commit. Until the log has, use the previous membership, like the servers that have not seen the change.
+	// The configuration files may already list a new membership whose commit the log has not recorded yet. In that case
+	// use the previous membership, like the servers that have not seen the change.
 	isFile := func(l serverlist.Membership) bool {
 		return l.Quorum().QuorumRuleText() == servers.Quorum().QuorumRuleText()
 	}
@@ -74,8 +74,8 @@ func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 			return nil, err
 		}
 	}
-	// A server that is only in the configuration file gets no link. The network must treat it as a non-member, so that
-	// it can ask for one.
+	// Remove from the network any server that the configuration file lists but the active membership does not. Such a
+	// server must connect as a non-member, by asking for a link.
 	r.o.Network.RetainServers(func(id wire.ServerID) bool {
 		return slices.ContainsFunc(servers.Servers, func(s serverlist.Server) bool { return s.ID == id })
 	})
@@ -181,7 +181,8 @@ func (e *ensemble) LinkOptions(id wire.ServerID) link.Options {
 			h.ProcessID, h.Address, h.Imported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.HasOnlyImportedData(), !cfg.Gather.Enabled()
 			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
 			h.RecordVersions, h.ClusterVersions = peermsg.VersionRange{Low: 1, High: 1}, peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
-			h.MaxMessageBytes = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer) // a full batch, or the largest request
+			// Room for a full batch of records plus the largest client request.
+			h.MaxMessageBytes = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer)
 			return h
 		},
 		CheckHello: e.check}
@@ -232,7 +233,8 @@ func (e *ensemble) id() string {
 	log := e.m.log
 	f := node.LocalState{LastZxid: end(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
-	if f.Imported, _ = log.Imported(); !f.Imported { // it may have received imported data in a snapshot
+	// Imported data may also have arrived in a snapshot from another server.
+	if f.Imported, _ = log.Imported(); !f.Imported {
 		f.Imported = strings.HasPrefix(f.ClusterID(), importedID+"-") && uint64(f.LastZxid) == e.origin.Load()
 	}
 	return f.ClusterID()

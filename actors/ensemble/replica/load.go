@@ -21,8 +21,8 @@ const (
 // errAbandoned stops the producer after the consumer has failed.
 var errAbandoned = errors.New("loading was abandoned")
 
-// pipeline runs read in a goroutine and calls use for each item, in order. read emits an item by calling hand with the
-// item and its size.
+// pipeline runs the producer read in a goroutine, and passes each item to the consumer use, in order. The producer
+// emits an item by calling its argument with the item and its size.
 func pipeline[T any](read func(hand func(item T, bytes int) error) error, use func(*T) error) error {
 	batches, stop := make(chan []T, batchesAhead), make(chan struct{})
 	var unread error
@@ -48,9 +48,9 @@ func pipeline[T any](read func(hand func(item T, bytes int) error) error, use fu
 			unread = give()
 		}
 	}()
-	defer func() { // also if use panics
+	defer func() { // stop the producer even if the consumer panics
 		close(stop)
-		for range batches { // until the goroutine has ended
+		for range batches { // drain the channel until the producer has exited
 		}
 	}()
 	for batch := range batches {

@@ -19,11 +19,11 @@ const (
 // part is a chunk of a checkpoint's nodes. One goroutine reads parts, one per CPU decodes them and computes digests,
 // and one inserts them into the tree in the order in which they were read.
 type part struct {
-	bytes   []byte // the nodes' stored values
+	bytes   []byte // the encoded values of the znodes, concatenated
 	paths   []byte
 	nodes   []loading
 	err     error
-	checked chan struct{} // gets a value when the nodes are decoded and digested, or there is an error
+	checked chan struct{} // signaled once the znodes are decoded and hashed, or decoding has failed
 }
 
 // loading is a node that is being loaded.
@@ -35,8 +35,8 @@ type loading struct {
 	digest uint64
 }
 
-// parts holds the channels between the loading goroutines. Each part is sent to both unchecked and read, and is
-// recycled through spare once its nodes are in the tree.
+// parts holds the channels of the checkpoint loading pipeline. The reader sends each chunk both to the decoders and to
+// the inserting goroutine, which recycles the chunk once its znodes are in the tree.
 type parts struct {
 	unchecked, read, spare chan *part
 	stop                   chan struct{} // closed when the loading has ended or failed
@@ -60,9 +60,9 @@ func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.Sess
 		}()
 	}
 	go p.readAll(state, sessions)
-	defer func() { // also if the tree panics
+	defer func() { // stop the reader even if inserting into the tree panics
 		close(p.stop)
-		for range p.read { // until the reader has ended
+		for range p.read { // drain the channel until the reader has exited
 		}
 	}()
 	for part := range p.read {
@@ -134,7 +134,7 @@ func (p *part) enter(l *znode.Loader) error {
 			return fmt.Errorf("%w: checkpoint, %s: its parent is missing", errDamaged, n.path)
 		}
 	}
-	if cap(p.bytes)+cap(p.paths) > 2*partBytes { // there was a very large node
+	if cap(p.bytes)+cap(p.paths) > 2*partBytes { // do not keep buffers that a very large znode has grown
 		p.bytes, p.paths = nil, nil
 	}
 	p.bytes, p.paths, p.nodes = p.bytes[:0], p.paths[:0], p.nodes[:0]

@@ -34,14 +34,14 @@ type locator struct {
 	wake chan struct{} // triggers a discovery round at once
 
 	mu    sync.Mutex
-	hints map[wire.ServerID]hint     // addresses that members announced in their discovery requests
+	hints map[wire.ServerID]hint     // addresses that members have announced in their discovery requests
 	moves []membership.AddressChange // address changes that the last round found
 }
 
 type hint struct {
 	address string
 	process uint64
-	proven  bool // the member was authenticated
+	proven  bool // the member that announced the address had authenticated
 }
 
 func (e *ensemble) startLocating() {
@@ -108,7 +108,8 @@ func (e *ensemble) peers() (peers []discovery.Peer, listed string) {
 		if s.ID == cfg.MyID {
 			listed = s.FirstQuorumAddress()
 		}
-		if s.ID == cfg.MyID || len(s.More) > 0 { // several addresses were configured on purpose; do not replace them by one
+		// Keep a member's multiple addresses: discovery would replace them with a single one.
+		if s.ID == cfg.MyID || len(s.More) > 0 {
 			continue
 		}
 		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: e.addressOf(s)}
@@ -138,7 +139,8 @@ func (e *ensemble) addressOf(s serverlist.Server) string {
 // addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.
 func (e *ensemble) addAddresses(c *peermsg.NodeInfo) {
 	peers, listed := e.peers()
-	c.ServerLine, _ = e.r.o.Config.ServerLine(e.ownAddress(listed)) // the address has been parsed before
+	// Cannot fail, because the address has been parsed before.
+	c.ServerLine, _ = e.r.o.Config.ServerLine(e.ownAddress(listed))
 	for _, p := range peers {
 		if p.DialedAddress != p.ConfiguredAddress {
 			c.MovedPeers = append(c.MovedPeers, p.DialedAddress)
@@ -226,7 +228,8 @@ func (e *ensemble) knownAddresses(peers []discovery.Peer) (all []string) {
 	return all
 }
 
-// withAddresses appends the addresses in more to list, skipping duplicates, until list has seeds+maxProbes entries.
+// withAddresses appends further addresses to the list of those to probe, skipping duplicates. The list is capped at
+// maxProbes entries besides the seeds.
 func withAddresses(list []string, seeds int, more []string) []string {
 	for _, address := range more {
 		if address != "" && len(list) < seeds+maxProbes && !slices.Contains(list, address) {

@@ -30,7 +30,7 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	}
 	p := newRetainingLog(&recovered{disk: disk{log: l}})
 	reads(p, 1, 3)
-	if err := p.Trim(1); err != nil { // after the first checkpoint
+	if err := p.Trim(1); err != nil { // simulates the first checkpoint
 		t.Fatal(err)
 	}
 	reads(p, 1, 0)

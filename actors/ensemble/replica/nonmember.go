@@ -38,7 +38,8 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 	if err != nil {
 		return c, err
 	}
-	if c.HasData = !c.Imported || end(log) != held.ImportedZxid; c.HasData { // it has served standalone
+	// Anything beyond an unmodified import means that the server has served standalone.
+	if c.HasData = !c.Imported || end(log) != held.ImportedZxid; c.HasData {
 		return c, log.Close()
 	}
 	record, err := metadata.RestoreOf(cfg.DataDir, o.Files)

@@ -31,7 +31,8 @@ func (e *ensemble) LocalState() node.LocalState {
 		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}
 	_, f.CurrentEpoch = log.Epochs()
 	f.LastZxid, f.History, f.LogIntact, f.StoredClusterID, f.Imported = end(log), log.History(), log.IsIntact(), log.ClusterID(), e.id() == importedID
-	if f.ConfigVersion == 0 { // after a change of the configuration file, a quorum of the former voters is needed, too
+	// With a static membership, an edit of zoo.cfg may also require a quorum of the former voters.
+	if f.ConfigVersion == 0 {
 		f.Config.Former = e.m.counted.Former
 	}
 	for _, s := range list.Servers {
@@ -43,12 +44,13 @@ func (e *ensemble) LocalState() node.LocalState {
 // Probe implements peer.Ensemble.
 func (e *ensemble) Probe(ctx context.Context, address string, own peermsg.Lineage) *peermsg.Lineage {
 	info := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID}
-	if e.r.o.Config.Gather.Enabled() { // an empty server at the address learns that there is an ensemble
+	// Send the full NodeInfo, so that an empty server at the address learns of this ensemble.
+	if e.r.o.Config.Gather.Enabled() {
 		info = e.nodeInfo()
 	}
 	info.Lineage, info.Request = &own, ""
 	answer, err := e.r.o.Network.ExchangeNodeInfo(ctx, address, info)
-	if err != nil { // the link to that server reports why it cannot be reached
+	if err != nil { // not logged here, because the link to that server reports why it is unreachable
 		return nil
 	}
 	return answer.Lineage
@@ -62,7 +64,7 @@ func (e *ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.Lineage) {
 	}
 	e.r.o.Network.OnProbe(func(q link.DiscoveryCaller) peermsg.NodeInfo {
 		answer := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID}
-		if q.Info.ProcessID != answer.ProcessID { // otherwise this server has probed its own address
+		if q.Info.ProcessID != answer.ProcessID { // ignore a probe that this server has sent to itself
 			own := f(q)
 			answer.Lineage = &own
 		}

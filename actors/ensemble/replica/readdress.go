@@ -16,7 +16,7 @@ func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Pr
 	if !found || e.r.o.Network.PeerHello(leader.Info.ID) != nil {
 		return
 	}
-	// The leader calls back, and expects the same request in the response.
+	// The leader verifies a join request by calling back, so this server's discovery response must repeat the request.
 	join := peermsg.RequestJoin
 	if !e.pendingRequest.CompareAndSwap(nil, &join) {
 		return

@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// disk holds the open WAL and snapshot files of one run of the replica (an incarnation).
+// disk holds the WAL and snapshot files that are open between two restarts of the replica.
 type disk struct {
 	log   *wal.Log
 	state *snapshot.Snapshot
@@ -35,12 +35,12 @@ type recovered struct {
 	tookLog    time.Duration          // time for replaying the log
 	since      int64                  // earliest time from which never-used containers age, in Unix ms
 	tail       []*zab.Batch           // records at the end of the log that are not known to be committed
-	copiedUpTo wire.Zxid              // set if the files are an incomplete copy; see wal.Recovery
+	copiedUpTo wire.Zxid              // set if the files are an incomplete copy of a running server's data
 	takenOver  bool                   // the data began as an import from Apache ZooKeeper or a backup
 	origin     wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
 	standalone peermsg.LogFingerprint // identifies the log if only a standalone server has written it
-	counted    quorum.Config          // the quorums required under a static membership; see loadQuorumRules
-	rules      []string               // the persisted quorum rules; see loadQuorumRules
+	counted    quorum.Config          // the quorum rule under a static membership, including former voters
+	rules      []string               // the quorum rules that this server has used and persisted
 }
 
 // errDamaged says that the data on disk is damaged or contradicts itself.

@@ -35,7 +35,7 @@ func newDisks(t *testing.T) *disks {
 func (d *disks) recover() (*recovered, error) {
 	r, err := recoverReplica(&d.cfg, d.o, zerolog.Nop())
 	if err == nil {
-		d.Cleanup(func() { _ = r.close() }) // fails if the test has closed it already
+		d.Cleanup(func() { _ = r.close() }) // ignore the error, because the test may have closed the files already
 	}
 	return r, err
 }
@@ -53,7 +53,7 @@ func (d *disks) directories() persistence.Directories {
 // refused checks that recovery fails with an error that wraps kind and contains says, and that it closes the files.
 func (d *disks) refused(kind error, says string) {
 	d.Helper()
-	for range 2 { // the second time would fail differently if the first had left files open
+	for range 2 { // try twice, to detect files that the first attempt has left open
 		if r, err := d.recover(); !errors.Is(err, kind) || !strings.Contains(err.Error(), says) {
 			d.Fatalf("%+v, %v, want %v that contains %q", r, err, kind, says)
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	probeTimeout   = 2 * time.Second // timeout of a probe
-	resolveTimeout = 5 * time.Second // for resolving the seeds; a slower lookup continues in the background
+	probeTimeout   = 2 * time.Second // timeout of one discovery request
+	resolveTimeout = 5 * time.Second // timeout for resolving the seeds; the lookup goes on in the background
 )
 
 // seeds resolves ensemble.servers to addresses.
@@ -51,8 +51,8 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 	return probes
 }
 
-// claimPort also listens on the quorum port that the seed addresses give for this machine, if that port may differ from
-// the default. It is for a server that has not found its own address among the seeds.
+// claimPort binds the quorum port that the seed addresses give for this machine, in addition to the default port, if
+// the two may differ. It is called while a server has not found its own address among the seeds.
 func (r *Replica) claimPort(ctx context.Context, seeds []string) {
 	if r.o.Config.Gather.PortMayDiffer() {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -43,10 +43,10 @@ const (
 
 // memberState is the state of a self-managed member.
 type memberState struct {
-	stored         metadata.Membership                       // as read from disk at startup
+	stored         metadata.Membership                       // the persisted id and membership, as of startup
 	pendingRequest atomic.Pointer[peermsg.MembershipRequest] // this server's request to the leader, or nil
-	serves         atomic.Pointer[actor.PID]                 // the role that served most recently
-	request        func(any) (any, error)                    // sends a request to the peer and waits for the reply
+	serves         atomic.Pointer[actor.PID]                 // the leader or follower actor that served most recently
+	request        func(any) (any, error)                    // asks the peer actor and waits for the reply
 	locator        locator
 	end            func() // makes the process restart
 }
@@ -140,14 +140,14 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 		servers := e.list.Load().Servers
 		i := slices.IndexFunc(servers, func(s serverlist.Server) bool { return s.ID == q.Info.ID })
 		if i < 0 {
-			return nil // no longer a member, so there is nothing to change
+			return nil // the requester is no longer a member, so its request changes nothing
 		}
 		address = e.addressOf(servers[i])
 	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil || len(l) != 1 {
 		return fmt.Errorf("the server's address cannot be parsed: %w", err)
 	}
 	question := e.nodeInfo()
-	question.Request = "" // otherwise the two servers would call each other back forever
+	question.Request = "" // clear the request, or the two servers would call each other back forever
 	back, err := e.r.o.Network.ExchangeNodeInfo(ctx, address, question)
 	switch {
 	case err != nil:
@@ -300,7 +300,7 @@ func (e *ensemble) storeMemberState(list serverlist.Membership, version wire.Zxi
 		warning = reason.NotAMember.New()
 	}
 	err := e.updateMemberState(func(p *bootstrap.MemberState) {
-		if e.version.Load() == uint64(version) { // otherwise a later membership is about to be stored
+		if e.version.Load() == uint64(version) { // skip the write if a later membership is about to be stored
 			rejoin = p.Observe(o)
 			e.r.o.Metrics.PeerWarnings.Set(cfg.MyID, warning)
 		}

@@ -28,7 +28,8 @@ func (r *Replica) setAsideUnused() error {
 		return err
 	}
 	stored := node.StoredLog{Imported: held.ImportedZxid != 0, LogIntact: true}
-	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() { // avoids opening the log
+	// Check the metadata first, to avoid opening the log.
+	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() {
 		return err
 	}
 	log, err := persistence.OpenLogInUse(cfg.DataDir, cfg.DataLogDir, o)

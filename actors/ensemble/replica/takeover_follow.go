@@ -26,13 +26,13 @@ import (
 // oldEnsemble is the state of a live migration, in which this server follows an Apache ZooKeeper ensemble (the old
 // ensemble) until the cutover.
 type oldEnsemble struct {
-	former    *apache.OldEnsemble // connects to the old ensemble
+	former    *apache.OldEnsemble // the connection details of the old ZooKeeper ensemble
 	takenOver bool                // the cutover has happened
 	// joined is the connection to the old ensemble's leader, which is opened during startup. It is nil if this server
 	// does not follow the old ensemble.
 	joined    *apache.LeaderHandshake
-	forwarder *actor.PID   // after the cutover, the actor that followed the old ensemble; it forwards late requests
-	options   peer.Options // for the peer, which starts after the cutover
+	forwarder *actor.PID   // the actor that followed the old ensemble; forwards requests after the cutover
+	options   peer.Options // options of the peer actor, which starts after the cutover
 	known     metadata.MigrationState
 	unwatch   context.CancelFunc // stops watching for writes at the old ensemble; nil if not watching
 }
@@ -93,19 +93,20 @@ func (f *following) recover() (*recovered, error) {
 	id := m.log.ClusterID()
 	switch copied, _ := m.log.Imported(); {
 	case copied && !marked(m.tree):
-		return m, nil // the old ensemble has not handed over yet, as far as this server knows
-	case copied: // the server was stopped after the takeover, before its own ensemble had an epoch
+		return m, nil // no cutover marker: as far as this server knows, the old ensemble is still active
+	case copied: // the server stopped after the cutover, before the new ensemble had its first epoch
 		if err := errors.Join(f.succeed(end(m.log)), m.enterNextEpoch()); err != nil {
 			return nil, errors.Join(err, m.close())
 		}
 	case id == "" && end(m.log) == 0:
-		return nil, m.close() // an earlier start ended before it had copied anything
+		return nil, m.close() // an earlier run ended before it had copied any data
 	case id != "" && !strings.HasPrefix(id, importedID+"-"):
 		return nil, errors.Join(m.close(), fmt.Errorf("follow is set, and %s has data that this server did not get from the old ensemble: "+
 			"move them away, or remove follow", cfg.StateDir()))
 	}
 	cut := wire.Zxid(0)
-	if last := end(m.log); last.Epoch() < current(m.log) { // the new ensemble has not logged a record yet
+	// The new ensemble has not logged a record yet, so the log ends at the cutover.
+	if last := end(m.log); last.Epoch() < current(m.log) {
 		cut = last
 	}
 	if err := f.succeed(cut); err != nil {
@@ -215,7 +216,7 @@ func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered
 	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).Msg("this server's ensemble has taken over from the old one, and this server joins it")
 	var err error
 	switch {
-	case m == nil: // a crash may have interrupted the copying
+	case m == nil: // a crash may have left a partial copy of the old ensemble's snapshot
 		err = persistence.DiscardPartialImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	case cut != 0:
 		err = errors.Join(m.log.SetCommitted(o.LastZxid), m.enterNextEpoch(), m.close())

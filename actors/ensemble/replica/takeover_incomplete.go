@@ -32,7 +32,8 @@ func (r *recovered) onlyCopied(cfg *config.Config) bool {
 func (r *Replica) startStandalone(ctx context.Context) (*recovered, error) {
 	cfg := r.o.Config
 	known, err := metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
-	if err == nil && known.SplitBrain != "" { // by removing follow=, the operator has chosen this ensemble
+	// By removing follow= after a split brain, the operator has chosen to keep this ensemble.
+	if err == nil && known.SplitBrain != "" {
 		known.SplitBrain = ""
 		err = metadata.SaveMigrationState(cfg.DataDir, r.o.Persistence.Files, known)
 	}

@@ -30,7 +30,8 @@ func (r *Replica) watch(c actor.Context, sessions apache.SessionTimeouts) {
 		c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrain})
 		return
 	}
-	r.known.CutoverZxid = cmp.Or(r.known.CutoverZxid, wire.Zxid(r.o.Metrics.AppliedZxid.Load())) // unknown if this server was down during the cutover
+	// A server that was down during the cutover does not know its zxid, and uses the last applied one.
+	r.known.CutoverZxid = cmp.Or(r.known.CutoverZxid, wire.Zxid(r.o.Metrics.AppliedZxid.Load()))
 	ctx, cancel := context.WithCancel(context.Background())
 	r.unwatch = cancel
 	self, root, old, cut := c.Self(), c.ActorSystem().Root, r.former, r.known.CutoverZxid

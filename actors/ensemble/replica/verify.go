@@ -24,9 +24,9 @@ const maxQuickState = 16 << 20
 // Verification is the result of Verify for data that startup would accept.
 type Verification struct {
 	LastZxid         wire.Zxid // the end of the log
-	NotVerified      []string  // what was not verified
+	NotVerified      []string  // descriptions of the checks that were skipped
 	LatentCorruption error     // corruption in a file that startup does not read
-	CopiedUpTo       wire.Zxid // set if the files are an incomplete copy; see wal.Recovery
+	CopiedUpTo       wire.Zxid // set if the files are an incomplete copy of a running server's data
 	// DataBytes and LogBytes estimate how much startup writes to dataDir and dataLogDir. If these are the same
 	// directory, both hold the total.
 	DataBytes, LogBytes int64
@@ -62,7 +62,7 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v Verificatio
 		return v, err
 	}
 	if old, _ := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); !held.HasData && (old != nil || len(cfg.Follow) > 0) {
-		return v, nil // the start would import data instead: see takeover.Check
+		return v, nil // nothing to verify: startup would import ZooKeeper's data, which takeover.CheckImport checks
 	}
 	recoverData := recoverReplica
 	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickState; !full {

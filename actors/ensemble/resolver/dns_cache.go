@@ -69,7 +69,7 @@ func (r *Resolver) save() {
 	}
 	err := r.o.CacheStore.Save(text)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // the server has no directory yet; the next lookup tries again
+		return // the data directory does not exist yet; the next lookup tries to save again
 	}
 	if r.saved = text; err != nil {
 		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored; the next start may need DNS")

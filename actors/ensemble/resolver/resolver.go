@@ -21,12 +21,12 @@ import (
 
 const (
 	freshFor      = time.Second            // how long an answer is used without asking again
-	staleAfter    = 200 * time.Millisecond // how long callers wait for a lookup if there is a previous result
+	staleAfter    = 200 * time.Millisecond // how long callers wait for a lookup before they get the cached answer
 	lookupTimeout = 2 * time.Minute        // allows for every name server, attempt and search domain of resolv.conf
 	minBackoff    = 250 * time.Millisecond
 	maxBackoff    = 4 * time.Second
 	maxEntries    = 512
-	dialStagger   = 250 * time.Millisecond // between attempts at the addresses of one name (RFC 8305)
+	dialStagger   = 250 * time.Millisecond // delay between connection attempts to one host's addresses (RFC 8305)
 )
 
 // Options configure a Resolver. The zero value uses the system's name servers and stores nothing.
@@ -42,7 +42,7 @@ type Options struct {
 type Resolver struct {
 	o      Options
 	dns    *net.Resolver
-	ctx    context.Context // ends with Close
+	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 
 	mu      sync.Mutex
@@ -307,7 +307,8 @@ func (r *Resolver) lookup(q question, absolute bool) (answers []string, err erro
 	} else if err != nil {
 		return nil, err
 	}
-	if failure.Name = q.name; r.o.NameServer != "" { // Go names the system's server, whichever was asked
+	// Go's error always names the system's name server, even if another one was asked.
+	if failure.Name = q.name; r.o.NameServer != "" {
 		failure.Server = r.o.NameServer
 	}
 	return nil, &failure

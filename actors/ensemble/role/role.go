@@ -23,9 +23,11 @@ type (
 	// PeerDisconnected says that another server is no longer reachable. If a leader receives it with its own id, it
 	// means that a quorum follows another leader.
 	PeerDisconnected struct{ Peer wire.ServerID }
-	// Shutdown asks the role to end gracefully; answered by Ended. For Handover, see zab.Shutdown.
+	// Shutdown asks the leader or follower to end gracefully; answered by Ended. With Handover, a leader first has all
+	// servers pause their clients' writes, so that no write in flight fails.
 	Shutdown struct{ Handover bool }
-	// ClientsPaused answers PauseClients. It follows the last write that a connection sends to the role.
+	// ClientsPaused is the reply to PauseClients. It arrives after the last write that any connection sends to this
+	// leader or follower.
 	ClientsPaused struct{}
 	// RequestLeadership tells a follower to ask the current leader to transfer leadership to it.
 	RequestLeadership struct{}
@@ -61,8 +63,8 @@ type (
 	// StepDown tells the peer that another server should lead next. A leader steps down, and a follower stays out of
 	// the next election.
 	StepDown struct{ Role *actor.PID }
-	// PauseClients asks the connections to hold new writes until Role has ended. It is passed on to the gateway along
-	// the same path as Serving and the role's end, so that it keeps its place between the two.
+	// PauseClients asks the client connections to hold new writes until the leader or follower Role has ended. It
+	// reaches the gateway by the same path as Serving and Suspended, so that the three stay in order.
 	PauseClients struct{ Role *actor.PID }
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
@@ -126,7 +128,8 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 // Flush sends all buffered messages.
 func (o *Outbox) Flush(c actor.SenderContext) {
 	for to, s := range o.waiting {
-		if pid := o.senders.Get(to); pid != nil { // else the server was removed after Send
+		// The sender is missing if the server was removed after the message was buffered.
+		if pid := o.senders.Get(to); pid != nil {
 			c.Send(pid, s)
 		}
 	}

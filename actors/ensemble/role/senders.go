@@ -12,7 +12,7 @@ import (
 // Senders maps each other server's id to the actor that transmits messages to that server. Only one goroutine may call
 // Set; any goroutine may call Get concurrently.
 type Senders struct {
-	all atomic.Pointer[map[wire.ServerID]*actor.PID] // copy-on-write
+	all atomic.Pointer[map[wire.ServerID]*actor.PID] // copy-on-write, so that Get needs no lock
 }
 
 // Get returns the actor that transmits Send messages to the given server, or nil if there is none.

@@ -147,7 +147,7 @@ func epochJump() wire.Epoch { return 1<<20 + wire.Epoch(rand.Uint32N(1<<24)) }
 // distinguishes the server's log from that of the source ensemble, which may go on to use the same zxids.
 func standaloneHistory(cfg *config.Config, epoch wire.Epoch) peermsg.History {
 	if cfg.Ensemble() {
-		return nil // the other members may import the same data
+		return nil // ensemble members may all import the same data, so their histories must not differ
 	}
 	number := rand.Uint64()
 	return peermsg.History{{First: 0, Number: number}, {First: epoch, Number: number}}

@@ -25,14 +25,14 @@ type bounded struct {
 	in         io.Reader
 	freeMemory func() int64
 	read       int64
-	next       int64 // the number of bytes after which to measure again
+	next       int64 // number of bytes read at which free memory is checked next
 }
 
 // Read implements io.Reader.
 func (b *bounded) Read(p []byte) (int, error) {
 	if b.read >= b.next {
 		if b.next > 0 || b.freeMemory() < minFreeMemory {
-			runtime.GC() // free memory is measured as of the last collection
+			runtime.GC() // collect first, because free memory is measured as of the last garbage collection
 		}
 		freeMemory := b.freeMemory()
 		if freeMemory < minFreeMemory {

@@ -11,8 +11,9 @@ import (
 	"troupe/wire"
 )
 
-// A restored ensemble rejects clients that have seen later zxids until it logs its first record. So the restored tree
-// gets a dummy session that expires at once, and whose expiry is that first record.
+// A server rejects clients that have seen a later zxid than its own. After a restore, that lasts until the ensemble
+// logs its first record in the new epoch. To get such a record without a client, the restored tree contains a dummy
+// session that expires at once.
 const (
 	dummySession        = wire.SessionID(1)
 	dummySessionTimeout = 100 // milliseconds

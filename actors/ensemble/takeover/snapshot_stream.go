@@ -63,7 +63,7 @@ func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode
 		for path := range always.All() {
 			missing = append(missing, path)
 		}
-		fill := func(upto string) error { // adds the built-in znodes before upto; "" adds all
+		fill := func(upto string) error { // emits the built-in znodes that sort before the given path; "" emits all
 			for ; len(missing) > 0 && (upto == "" || missing[0] <= upto); missing = missing[1:] {
 				if missing[0] == upto {
 					continue // the checkpoint has its own copy of this built-in znode

@@ -47,7 +47,8 @@ func ensureReadme(cfg *config.Config, o persistence.Options, log zerolog.Logger)
 		return nil
 	}
 	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
-	if err != nil || files == nil || files.ExportedZxid != 0 { // damage has been logged already, and exported files need no warning
+	// Unreadable files have been logged already, and files that Troupe has exported need no warning.
+	if err != nil || files == nil || files.ExportedZxid != 0 {
 		return nil
 	}
 	standing, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)

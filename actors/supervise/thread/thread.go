@@ -14,8 +14,9 @@ func start(do func(), placed chan struct{}) {
 	go func() {
 		runtime.LockOSThread()
 		if isMain() {
-			// Go never ends the main thread, and /proc/self shows that thread's namespaces and cgroups. While this
-			// goroutine holds it, a new goroutine must get another thread.
+			// This is the main thread, which must not be modified: Go never ends it, and /proc/self shows its
+			// namespaces and cgroups. Keep it locked and start another goroutine, which then has to get a different
+			// thread.
 			start(do, placed)
 			<-placed
 			runtime.UnlockOSThread()
