@@ -26,8 +26,8 @@ func (b *Ballot) Received(v Candidate) bool {
 	return true
 }
 
-// Vote returns this server's vote. Until a vote has been received, it is a round 0 placeholder that prompts the others
-// to reply.
+// Vote returns this server's vote. Until another server's vote has been received, it is a placeholder for election
+// round 0, which prompts the others to reply.
 func (b *Ballot) Vote() Candidate {
 	if b.vote.Round == 0 {
 		return Candidate{Zxid: noZxid}

@@ -29,7 +29,7 @@ type request struct {
 	admit  *sessions.Admit
 	id     wire.SessionID // the session being created or resumed
 	ask    any
-	claim  bool // revalidates the session of a connection that stayed open without a leader
+	claim  bool // the request revalidates a session whose connection outlived the last leader
 }
 
 func newClients(o *Options) clients {
@@ -218,7 +218,7 @@ func (l *Learner) apply(t *peermsg.ApacheTxn) {
 		l.answer(t)
 	}
 	if _, known := l.sessions[t.Session]; !known {
-		t.Session = 0 // a local session, which only its own server knows
+		t.Session = 0 // an unknown session is a local session of another server, so apply the write without one
 	}
 	l.applied = t.Zxid
 	l.do(Commit{t})

@@ -21,12 +21,12 @@ type (
 	Logged struct{ Zxid wire.Zxid }
 	// Submit contains writes of this server's clients, in order.
 	Submit struct{ Requests []schema.Record }
-	// Admit asks to attach a connection to its session.
+	// Admit asks to open or resume a session for a client's connection.
 	Admit struct{ *sessions.Admit }
 	// Sync is a client's sync request. It is answered by a sessions.AwaitZxid that carries Request and the zxid to wait
 	// for.
 	Sync struct{ Request any }
-	// Touch says that a session's client has sent something.
+	// Touch reports client activity on a session, which renews its timeout.
 	Touch struct{ Session wire.SessionID }
 	// CreateMarker asks the leader to create a marker session, which signals a migration step to all learners: see
 	// MarkerSessionID.
@@ -62,9 +62,9 @@ type (
 	Commit struct{ *peermsg.ApacheTxn }
 	// Truncate removes the records after a zxid from the log. They were never committed.
 	Truncate struct{ After wire.Zxid }
-	// Answer is the answer to a request of this server's clients.
+	// Answer carries the result of a session request or sync of one of this server's clients.
 	Answer struct{ sessions.Answer }
-	// Serve says that clients can be served, in this epoch.
+	// Serve says that the learner has synchronized with the leader of Epoch, and can serve clients.
 	Serve struct{ Epoch wire.Epoch }
 	// OldMembership contains the old ensemble's membership, in the form of /zookeeper/config. Version 3.4 does not send
 	// it.
@@ -79,8 +79,8 @@ type (
 	}
 	// RejoinAsVoter asks the driver to reconnect as a follower instead of an observer.
 	RejoinAsVoter struct{}
-	// VoteMarkerCreated says that this server's Vote marker session has been created, and that the server is connected
-	// as a follower.
+	// VoteMarkerCreated says that this server is connected to the old leader as a follower, and has created the marker
+	// session in which it can request the cutover reconfiguration.
 	VoteMarkerCreated struct{}
 	// ReconfigDenied says that the old ensemble refuses to be reconfigured.
 	ReconfigDenied struct{ Err wire.ErrorCode }

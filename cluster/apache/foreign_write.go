@@ -33,8 +33,9 @@ func (o ForeignWrite) String() string {
 		time.UnixMilli(o.Time).Format(time.TimeOnly), o.Zxid)
 }
 
-// origin records t if it is a ForeignWrite, and clears forwardedBit from its xid. Transactions that the old ensemble
-// generates by itself are ignored: closing sessions, and deleting containers and TTL nodes.
+// origin remembers t if a client of an old ZooKeeper server has sent it, and clears forwardedBit from its xid.
+// Transactions that the old ensemble generates by itself are ignored: closing sessions, and deleting containers and TTL
+// nodes.
 func (l *Learner) origin(t *peermsg.ApacheTxn) {
 	own := t.Cxid < 0
 	t.Cxid &^= forwardedBit

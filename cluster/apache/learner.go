@@ -51,10 +51,10 @@ type phase int
 
 const (
 	greeting phase = iota
-	choosing       // waits for DIFF, TRUNC or SNAP
+	choosing       // waiting for the leader's DIFF, TRUNC or SNAP
 	syncing
-	entering // has received NEWLEADER, waits for UPTODATE
-	claiming // revalidates the sessions of connections that stayed open
+	entering // NEWLEADER has arrived; waiting for UPTODATE
+	claiming // revalidating the sessions of connections that stayed open
 	serving
 	over
 )
@@ -90,7 +90,7 @@ func (l *Learner) Start() Effect {
 	var e wire.Encoder
 	e.Int64(int64(l.o.Self))
 	e.Int32(protocolVersion)
-	e.Int64(0) // version of the configuration that this server knows: none
+	e.Int64(0) // the version of the last configuration that this server has seen; 0 means none
 	kind := peermsg.PacketObserverInfo
 	if l.o.IsVoter {
 		kind = peermsg.PacketFollowerInfo
@@ -230,7 +230,8 @@ func (l *Learner) append(t *peermsg.ApacheTxn) {
 	l.last = t.Zxid
 	l.origin(t)
 	if l.o.succeeds(t.Servers) {
-		t.Op, t.Session, t.Cxid = wire.OpCreateSession, MarkerSessionID(byte(t.Servers[0]), MarkerCutover), 0 // the cutover record must be identical on all new servers
+		// Replace the reconfiguration with a cutover marker, which must be identical on all new servers.
+		t.Op, t.Session, t.Cxid = wire.OpCreateSession, MarkerSessionID(byte(t.Servers[0]), MarkerCutover), 0
 		q := &wire.CreateSession{Timeout: MarkerTimeout, Password: make([]byte, wire.PasswordSize)}
 		var e wire.Encoder
 		e.EncodeRequest(q)
@@ -263,7 +264,9 @@ func (l *Learner) advance() {
 	for len(l.queue) > 0 && l.queue[0].Zxid <= min(l.logged, l.committed) {
 		t := l.queue[0]
 		if isLast(t) && l.phase < claiming {
-			break // during synchronization, a new leader sends its whole log as committed before a quorum has it
+			// Do not apply the cutover during synchronization: a new leader sends its whole log as committed before a
+			// quorum has it.
+			break
 		}
 		l.queue = l.queue[1:]
 		if l.apply(t); isLast(t) {
@@ -280,7 +283,8 @@ func (l *Learner) advance() {
 	l.serve()
 }
 
-// marked handles the transactions of Vote marker sessions.
+// marked handles a transaction of a marker session that asks the new servers to become voters. It reconnects as a
+// follower, or reports this server's own marker or the failure of its reconfiguration.
 func (l *Learner) marked(t *peermsg.ApacheTxn) {
 	switch {
 	case !IsMarker(t.Session, Vote):
@@ -315,10 +319,12 @@ func (l *Learner) serve() {
 // super is an identity with all permissions. The leader accepts it from servers.
 var super = []wire.ID{{Scheme: "super"}}
 
-// reconfigure requests the cutover reconfiguration, in this server's Vote marker session.
+// reconfigure asks the old leader for the reconfiguration that performs the cutover. The request is sent in this
+// server's own marker session.
 func (l *Learner) reconfigure(e Reconfigure) {
 	id := MarkerSessionID(l.o.Self, Vote)
-	l.revalidate(id, MarkerTimeout) // the marker session was created over an earlier connection
+	// Claim the marker session for this connection, because an earlier connection created it.
+	l.revalidate(id, MarkerTimeout)
 	var b wire.Encoder
 	b.EncodeRequest(&wire.Reconfig{NewMembers: e.Members, ConfigID: -1})
 	l.request(id, 1, wire.OpReconfig, b.Bytes(), super)

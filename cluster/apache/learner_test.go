@@ -108,11 +108,12 @@ func TestLearner_ServesOnceSynchronized(t *testing.T) {
 	s.tell(packet(peermsg.PacketDiff, z+1), txn(peermsg.PacketProposal, sets(z+1, 9, 1)), packet(peermsg.PacketCommit, z+1))
 	s.want("append 0x200000001/0x100000007")
 	s.tell(packet(peermsg.PacketNewLeader, z))
-	s.want() // not all transactions are durable yet
+	s.want() // no effect yet, because not all transactions are durable
 	s.tell(packet(peermsg.PacketPing, z+1))
-	s.want() // the leader accepts nothing before the acknowledgement of NEWLEADER
+	s.want() // no PING reply, because the leader expects the ACK of NEWLEADER first
 	s.tell(Logged{z + 1})
-	s.want("commit 0x200000001 0x0 0", "send 3 0x200000000") // the session is a local session of another server
+	// Committed without a session, because session 9 is local to another server.
+	s.want("commit 0x200000001 0x0 0", "send 3 0x200000000")
 	s.tell(txn(peermsg.PacketInform, sets(z+2, 0, 1)), packet(peermsg.PacketUpToDate, 0))
 	s.want("append 0x200000002/0x200000002", "send 3 0x200000000")
 	s.tell(Logged{z + 2})
@@ -163,7 +164,7 @@ func TestLearner_ServesClients(t *testing.T) {
 	s.want("Attach")
 	now := s.attached[7]
 	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: now}, {Op: wire.OpSetData, Session: 7, Cxid: 4, SessionGeneration: now - 1}}})
-	s.want("send 1 0xffffffffffffffff") // the other write is from an earlier connection of the session
+	s.want("send 1 0xffffffffffffffff") // only one write is forwarded; the other is from a superseded connection
 	s.tell(Sync{"a sync"}, txn(peermsg.PacketInform, sets(z+7, 8, 5)), txn(peermsg.PacketInform, sets(z+8, 7, 5)), packet(peermsg.PacketSync, 0), Logged{z + 8})
 	s.want("send 1 0xffffffffffffffff", "append 0x200000007/0x200000007", "append 0x200000008/0x200000008", "AwaitZxid",
 		"commit 0x200000007 0x0 0", "commit 0x200000008 0x7 12")

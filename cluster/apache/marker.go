@@ -29,5 +29,5 @@ func IsMarker(id wire.SessionID, m MarkerKind) bool {
 	return uint64(id)&(1<<56-1) == marker|uint64(m)
 }
 
-// MarkerTimeout is the session timeout of a marker session, in milliseconds.
+// MarkerTimeout is the timeout, in milliseconds, of the special sessions that mark the steps of a migration.
 const MarkerTimeout = 60_000

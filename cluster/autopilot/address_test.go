@@ -11,7 +11,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// move reports that a member has moved to the address that lineOf gives for another id.
+// move returns the change that moves member id to the default test address of the other given server.
 func move(id, to wire.ServerID) membership.AddressChange {
 	return membership.AddressChange{ID: id, OldAddress: membership.QuorumAddress(lineOf(id)), ServerLine: lineOf(to)}
 }
@@ -51,7 +51,7 @@ func (e *ensemble) askToJoin(disk string, host wire.ServerID) {
 
 func TestJoin_SameDiskIDIsAddedOnlyOnce(t *testing.T) {
 	e := begin(t, 3, 0)
-	e.away[4] = true // the new server never learns its id
+	e.away[4] = true // the first join gets id 4, but the server stays unreachable under that id
 	e.askToJoin("disk", 7)
 	e.askToJoin("disk", 8)
 	if got, want := e.addresses(), "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true 5@zk-8:2888/false]"; got != want {

@@ -23,10 +23,10 @@ type Autopilot struct {
 	now      time.Duration
 	health   map[wire.ServerID]*health
 	requests []request
-	since    time.Duration            // when the oldest entry of requests arrived
+	since    time.Duration            // when the oldest queued request arrived
 	assigned map[joiner]wire.ServerID // ids assigned to joining servers
 	pending  time.Duration            // when the last change was proposed; 0 if none is in flight
-	version  string                   // the membership on which the pending change is based
+	version  string                   // the members, as text, from which the change in flight was computed
 	why      string                   // why a request to leave cannot be granted yet
 }
 
@@ -58,7 +58,7 @@ type LeaderView struct {
 	Now            time.Duration
 	Members        []membership.Member        // sorted by id
 	LastID         wire.ServerID              // the highest id ever assigned
-	NotFinal       bool                       // removed servers may still be needed: see membership.ConfigIsFinal
+	NotFinal       bool                       // the last reconfiguration may still need the servers that it removed
 	Paused         bool                       // an operator has run 'troupe ensemble hold'
 	BlockedReason  string                     // why no reconfiguration is possible now; "" if one is
 	AddressChanges []membership.AddressChange // members that have been found at other addresses
@@ -133,8 +133,9 @@ func (a *Autopilot) fulfilled(members []membership.Member, q membership.Request)
 	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == indexByAddress(members, q.ServerLine))
 }
 
-// occupied returns the id of the live member that has a joining server's address, or 0. A member that was found at
-// another address has not lost its disk, so it keeps the address until its move is committed.
+// occupied returns the id of a live member that is listed at a joining server's address, or 0. A member that was found
+// at another address counts as live: it has not lost its disk, and keeps the listed address until its move is
+// committed.
 func (a *Autopilot) occupied(members []membership.Member, moves []membership.AddressChange, q membership.Request) wire.ServerID {
 	i := indexByAddress(members, q.ServerLine)
 	if i < 0 || members[i].ID == a.idOf(q) {

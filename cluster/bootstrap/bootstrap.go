@@ -29,9 +29,9 @@ type Bootstrapper struct {
 
 // Options are the initial state of a Bootstrapper.
 type Options struct {
-	NodeInfo        peermsg.NodeInfo // of this server
-	PromisedCluster InitialCluster   // from the membership file
-	SeenEnsemble    bool             // from the membership file: an ensemble is known to exist
+	NodeInfo        peermsg.NodeInfo // this server's own answer to discovery probes
+	PromisedCluster InitialCluster   // the initial membership that this server has promised before a restart
+	SeenEnsemble    bool             // this server has learned before a restart that an ensemble exists
 	// TrustEmpty lets an empty server take the id, and so the vote, of a member whose disk is lost.
 	TrustEmpty bool
 }
@@ -50,7 +50,8 @@ type Answer struct {
 	Address  string
 	NodeInfo *peermsg.NodeInfo // nil: there was no answer
 	Error    string            // the error, if there was no answer
-	// FromCaller says that the address is not a discovery address, but was advertised by a member. It may be outdated.
+	// FromCaller says that the address is not among the seeds, but belongs to a member that has probed this server. It
+	// may be outdated.
 	FromCaller bool
 }
 
@@ -59,16 +60,16 @@ type DiscoveryRound struct {
 	DiscoveryError string // why ensemble.servers did not resolve; "" if it did
 	ServerLine     string // this server's server.N line without id and role; "" while its address is unknown
 	Answers        []Answer
-	// AwaitingProbes is true while members of an existing ensemble that know this server's address may not have probed
-	// it yet: see node.ListenTime. Members that have probed it are among the Answers, even if discovery does not list
-	// them.
+	// AwaitingProbes is true during the first moments after a start (node.ListenTime), in which members of an existing
+	// ensemble may still probe this server. Members that have done so are among the Answers, even if discovery does not
+	// list them.
 	AwaitingProbes bool
 }
 
 // Step is the Bootstrapper's decision after a DiscoveryRound.
 type Step interface{ perform(*Bootstrapper, Host) }
 
-// The actions of a Bootstrapper.
+// The steps that a Bootstrapper can decide on.
 type (
 	// PromiseInitialCluster persists the initial membership that this server agrees to, before it tells its peers. The
 	// next discovery round starts at once.
@@ -76,7 +77,7 @@ type (
 	// MarkEnsembleSeen persists that an ensemble exists, so that this server never bootstraps one. The next round
 	// starts at once.
 	MarkEnsembleSeen struct{}
-	// BecomeMember makes this server a member.
+	// BecomeMember makes this server a member of an ensemble, with the given server id and membership.
 	BecomeMember struct {
 		ID             wire.ServerID
 		Membership     string // the membership, in the format of /zookeeper/config
@@ -87,7 +88,7 @@ type (
 	// Wait reports why the server is waiting. The next round starts after RoundInterval.
 	Wait struct {
 		Cause     WaitCause
-		Addresses []string // addresses of the servers concerned
+		Addresses []string // addresses of the servers that the wait is for
 		Detail    string   // details, such as an error
 		Count     int      // a server count: expected, found, or a peer's ensemble.size, depending on Cause
 	}
@@ -174,7 +175,9 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		if !s.NodeInfo.IsMember {
 			continue
 		}
-		if f.info.HasData && !f.info.Imported { // standalone data have no cluster id, so the leader could mistake them for a prefix of its log
+		// Do not join with standalone data: it has no cluster id, so the leader could mistake it for a prefix of its
+		// log.
+		if f.info.HasData && !f.info.Imported {
 			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
 		}
 		if id, conflict := restore.DecideJoin(f.info, *s.NodeInfo); id != 0 {
@@ -189,7 +192,9 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		}
 		number, listed := membership.ServerIDAtAddress(s.NodeInfo.Membership, f.info.ServerLine)
 		owner := memberWithID(servers, number)
-		if listed && owner != nil { // the id's owner has moved, so try the id listed at its new address
+		// The member listed at this server's address has moved, so try the id that is listed at that member's new
+		// address.
+		if listed && owner != nil {
 			number, listed = membership.ServerIDAtAddress(s.NodeInfo.Membership, owner.ServerLine)
 			listed = listed && memberWithID(servers, number) == nil
 		}
@@ -230,7 +235,7 @@ func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) 
 	}
 	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership
 	missing, rank := membership.Voters(config), 0
-	if len(missing) < 2 { // a sole voter would serve its empty tree
+	if len(missing) < 2 { // never replace a sole voter: this server would then lead and serve an empty tree
 		return BecomeMember{}, false
 	}
 	for _, s := range servers {
@@ -332,7 +337,8 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	if listening {
 		return Wait{Cause: AwaitingProbes}
 	}
-	if len(importers) > 0 { // empty servers join later: as initial voters, they could outvote the imported data
+	// Only servers with imported data are initial members, because empty voters could outvote them.
+	if len(importers) > 0 {
 		members = importers
 	}
 	return f.promise(newInitialCluster(members), servers)

@@ -71,7 +71,8 @@ func (s *server) info() *peermsg.NodeInfo {
 	return &c
 }
 
-// round runs a discovery round of one server. The responses predate its step, like responses in flight.
+// round runs one discovery round for a server: it collects the other servers' answers, and then performs the resulting
+// step.
 func (w *world) round(s *server) Step {
 	if s.f == nil || s.disk.begun != nil {
 		return nil
@@ -324,7 +325,7 @@ func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
 	for name, c := range map[string]struct {
 		self, other Answer
 		trusted     bool
-		want        wire.ServerID // 0: it waits
+		want        wire.ServerID // the id that the server takes; 0 if it must wait
 	}{
 		"first address":                     {a, b, true, 1},
 		"second address":                    {b, a, true, 3},

@@ -30,7 +30,8 @@ func (p *MemberState) RecordStep(s Step) {
 		p.InitialCluster = string(s.InitialCluster)
 	case MarkEnsembleSeen:
 		p.SeenEnsemble = true
-	case BecomeMember: // Leaving stays set until LeaveExpiry, since a deposed leader may still list a departed server
+	// A server that has left keeps its Leaving flag for LeaveExpiry, because a deposed leader may still list it.
+	case BecomeMember:
 		p.ServerID, p.Config, p.InitialCluster, p.Leaving, p.HasLeft = s.ID, s.Membership, string(s.InitialCluster), p.HasLeft, false
 	}
 }
@@ -58,7 +59,7 @@ func (p *MemberState) Observe(o Observation) (rejoin bool) {
 	switch {
 	case o.InMembership:
 		p.Config, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
-	case o.Final: // Config keeps the last configuration that included this server
+	case o.Final: // this server was removed; Config keeps the last configuration that included it
 		p.HasLeft = p.HasLeft || p.Leaving
 		return p.Leaving && !o.Leaving
 	}

@@ -73,7 +73,7 @@ func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) str
 func (s AddressSelector) ObservedAddress(probes []Probe) string {
 	for _, p := range probes {
 		if p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" && p.Info.ProcessID != s.ProcessID {
-			if strings.Contains(p.Info.CallerHost, ":") { // IPv6
+			if strings.Contains(p.Info.CallerHost, ":") { // a host with a colon is an IPv6 address
 				return "[" + p.Info.CallerHost + "]:" + s.Port
 			}
 			return p.Info.CallerHost + ":" + s.Port

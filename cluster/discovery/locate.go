@@ -13,8 +13,8 @@ import (
 // Peer is another member, as this server knows it.
 type Peer struct {
 	ID                wire.ServerID
-	ConfiguredAddress string // its address in the membership
-	DialedAddress     string // the address that its link dials
+	ConfiguredAddress string // the member's address in the membership
+	DialedAddress     string // the address that the link to the member currently dials
 	ProcessID         uint64 // id of the process at the other end of the link; 0 while the link is down
 }
 
@@ -73,12 +73,14 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 		return false
 	case own.ClusterID != "" && own.ClusterID == c.ClusterID:
 		return true
-	case own.ClusterID != "" && c.ClusterID != "" && !own.Imported && !c.Imported: // the id is provisional until a write follows the import
+	// Differing cluster ids prove nothing for imported data, whose id is provisional until the next write.
+	case own.ClusterID != "" && c.ClusterID != "" && !own.Imported && !c.Imported:
 		return false
 	}
 	ids := []wire.ServerID{own.ID, c.ID}
 	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID {
-		// restored from the same backup: both may have moved, so any voter's address may match
+		// Both servers were restored from the same backup, and both may have moved. So it is enough that the two
+		// memberships agree on any voter's address.
 		ids = append(ids, membership.Voters(own.Membership)...)
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {

@@ -18,15 +18,16 @@ const maxAwaits = 10
 
 // bootstrapState is the elector's state while no reachable voter has data, so that the ensemble may have to bootstrap.
 type bootstrapState struct {
-	served  bool                              // see StartElection.HasServed
+	served  bool                              // this server has served clients since its process started
 	probed  map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
-	await   uint64                            // id of the pending AwaitAbsentVoters; 0 if there is none
-	awaited int                               // periods completed since a quorum became reachable
-	reading int                               // the last period in which a voter seemed to be loading its data; 0 if none
+	await   uint64                            // id of the running timer for absent voters; 0 if there is none
+	awaited int                               // waiting periods that have elapsed since a quorum became reachable
+	reading int                               // the last waiting period in which a voter seemed to be loading its data
 }
 
 // mayBootstrap reports whether this server's candidate may be elected although some voters have not answered. A
-// candidate with data always may. For an empty one, it starts an AwaitAbsentVoters period if needed.
+// candidate with data always may. For an empty candidate, it starts a period of waiting for the absent voters if
+// needed.
 func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 	candidate := e.mine.LogPosition
 	if e.mine.Leader != e.self {
@@ -41,10 +42,11 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		o := e.probed[id]
 		switch hasData := o.HasData || n != nil && n.LastZxid != 0; {
 		case id == e.self || hasData && begun(candidate) && !o.HasOlderData:
-			// the candidate's own ensemble wrote the data
+			// No need to wait: the voter is this server, or the candidate's own ensemble wrote its data.
 		case hasData:
 			return false, out
-		case n != nil && n.State != peermsg.Observing: // an Observing voter is still loading its data, or has just stepped down
+		// The voter has answered; one that reports Observing is still loading its data, or has just stepped down.
+		case n != nil && n.State != peermsg.Observing:
 		case up, o.Listening:
 			enough = maxAwaits
 		default:
@@ -70,7 +72,8 @@ func (e *Elector) wouldIgnoreData(candidate peermsg.LogPosition) bool {
 	}
 	return slices.ContainsFunc(e.config.AllServers(), func(id wire.ServerID) bool {
 		o, n := e.probed[id], e.peers[id]
-		observed := n != nil && n.LastZxid != 0 && !e.config.IsVoter(id) // a connected voter with data wins the election anyway
+		// Only observers matter here, because a connected voter with data wins the election anyway.
+		observed := n != nil && n.LastZxid != 0 && !e.config.IsVoter(id)
 		return (o.HasData || observed) && (o.HasOlderData || !begun(candidate))
 	})
 }
@@ -80,8 +83,8 @@ func (e *Elector) bootstraps(candidate peermsg.LogPosition) bool {
 	return candidate.LastZxid == 0 && !(e.served && begun(e.mine.LogPosition))
 }
 
-// begun reports whether an empty server has entered an epoch that it has not had to reset (zab.DiskState.ResetEpochs).
-// If so, the server knows of no data that predate its ensemble.
+// begun reports whether a server with an empty log has already taken part in a bootstrap: it has entered an epoch, and
+// has not had to reset it. Such a server knows of no data that is older than its ensemble.
 func begun(c peermsg.LogPosition) bool { return !c.LostLog && (c.LogIntact || c.CurrentEpoch != 0) }
 
 // onProbeResult records a probe of a server that is not connected.
@@ -94,7 +97,7 @@ func (e *Elector) onProbeResult(o PeerProbeResult) {
 	e.probed[o.Peer] = o
 }
 
-// onAwaited counts an AwaitAbsentVoters period that has expired.
+// onAwaited handles the end of one period of waiting for absent voters before a bootstrap.
 func (e *Elector) onAwaited(wait uint64) {
 	if e.await == 0 || wait != e.await {
 		return
@@ -108,8 +111,8 @@ func (e *Elector) onAwaited(wait uint64) {
 	}
 }
 
-// isFollowed reports whether a voter already follows this server. That voter has then done the waiting for absent
-// voters.
+// isFollowed reports whether a voter already follows this server. That voter has already waited for the absent voters,
+// so this server need not.
 func (e *Elector) isFollowed() bool {
 	return slices.ContainsFunc(e.order, func(id wire.ServerID) bool {
 		n := e.peers[id]

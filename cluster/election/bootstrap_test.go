@@ -107,9 +107,9 @@ func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
 // more period. Neither a server that refuses links nor one in a crash loop blocks the bootstrap forever.
 func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 	for name, c := range map[string]struct {
-		reads   int // number of times that its port is open for one period and closes during the next
+		reads   int // how often the absent voter's port opens for one period and closes again
 		refuses bool
-		want    int // the period after which server 2 is elected
+		want    int // the number of waiting periods after which server 2 must be elected
 	}{
 		"refuses links":   {0, true, 1},
 		"reads once":      {1, false, 3},

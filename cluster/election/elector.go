@@ -102,8 +102,8 @@ type Elector struct {
 	unverified bool
 	peers      map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
 	order      []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
-	waits      uint64                                  // id of the last timer of either kind
-	wait       uint64                                  // id of the last StartFinalizeTimer
+	waits      uint64                                  // id of the last timer that was started
+	wait       uint64                                  // id of the last finalize timer
 	asked      bool                                    // a finalize timer was started for the current votes
 	waited     bool                                    // the finalize timer has expired
 	bootstrapState

@@ -25,10 +25,10 @@ const (
 // address, and so count as one client. The zero value is ready for use.
 type ContentionDetector struct {
 	last      Client
-	lastUntil time.Duration // the client in last counts as active until this time
+	lastUntil time.Duration // the most recent client counts as active until this time
 	until     time.Duration // the contention lasts until this time
 	heavy     Usage         // usage of the heaviest connection
-	heavyAt   time.Duration // last request of a connection with at least half that usage
+	heavyAt   time.Duration // time of the last request on a connection with at least half the heaviest usage
 }
 
 // ObserveClient records that a client is active.
@@ -62,7 +62,8 @@ type Usage struct {
 	period time.Duration // time of the last decay, in units of usageHalfLife
 }
 
-// Add adds cost that becomes known after its request was observed.
+// Add charges a connection for cost that becomes known only after the request was observed, such as the size of the
+// reply.
 func (u *Usage) Add(cost float64) { u.cost += cost }
 
 func (u *Usage) at(now time.Duration) float64 {

@@ -24,9 +24,9 @@ const DefaultRuleKey = "*"
 // Policy is the operator's configuration. The zero value gives all clients equal weights and no rate limits. A Policy
 // is immutable once it is in use.
 type Policy struct {
-	Disabled bool  // requests are served in order of arrival; rate limits still apply
-	Weights  Rules // relative shares
-	Limits   Rules // cost units per second and server; 0 is unlimited
+	Disabled bool  // disables fair scheduling: requests are served in arrival order, within rate limits
+	Weights  Rules // each client's relative share of the capacity
+	Limits   Rules // each client's rate limit, in cost units per second on each server; 0 is unlimited
 }
 
 // Rules map clients to their weights or rate limits. A key is a user name with or without scheme, the common name of a
@@ -91,7 +91,8 @@ func (r Rules) user(c Client) (int, bool) {
 	}
 	for _, key := range [...]string{c.String(), c.Name, commonName(c)} {
 		if n, ok := r[key]; ok && key != DefaultRuleKey && !isAddress(key) {
-			// a user named like an address or * must not match that rule
+			// The checks above keep a user whose name looks like an IP address or * from matching the rule for that
+			// address, or the default rule.
 			return n, true
 		}
 	}

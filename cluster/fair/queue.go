@@ -36,9 +36,9 @@ type Options struct {
 // except TryAcquire, the caller must call Next until it returns false.
 type Queue[T any] struct {
 	o       Options
-	held    int     // Invariant: the sum of held over all flows
+	held    int     // total cost in flight. Invariant: it is the sum over all flows
 	clock   float64 // virtual time: the highest start tag that has been served
-	served  uint64  // number of admissions
+	served  uint64  // number of requests admitted so far
 	active  int     // number of flows with requests in flight or waiting
 	weights int     // sum of the weights of active flows
 	backlog backlog[T]
@@ -46,14 +46,14 @@ type Queue[T any] struct {
 
 // Flow is one client's state in one Queue. The zero value is an idle flow of weight 1.
 type Flow[T any] struct {
-	extra    int     // weight - 1
-	held     int     // cost admitted and not released
+	extra    int     // the flow's weight minus 1, so that the zero value has weight 1
+	held     int     // cost of the flow's requests that are in flight
 	tag      float64 // virtual time at which the flow's next request starts
-	served   uint64  // Queue.served at its last admission; breaks ties round robin
+	served   uint64  // sequence number of the flow's last admission; breaks ties round robin
 	waiting  waitList[T]
-	clock    Turn   // virtual time among the flow's connections
-	arrivals uint64 // number of requests that have waited
-	position int    // in Queue.backlog. Invariant: the flow is in the backlog iff len(waiting) > 0
+	clock    Turn   // virtual time for sharing the flow fairly between its connections
+	arrivals uint64 // number of requests queued so far; breaks ties in arrival order
+	position int    // index in the backlog heap. Invariant: a flow is in the heap iff requests wait
 	active   bool
 }
 
@@ -111,7 +111,8 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 // the same flow, but never that previous request.
 func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after Turn, item T) Turn {
 	others := Turn(len(f.waiting))
-	turn := max(f.clock, after) + Turn(cost)*others/(others+1) // Next adds the rest of the cost to f.clock
+	// Charge only part of the cost here; Next adds the rest to the flow's virtual time.
+	turn := max(f.clock, after) + Turn(cost)*others/(others+1)
 	f.arrivals++
 	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
@@ -152,7 +153,8 @@ func (q *Queue[T]) Charge(f *Flow[T], cost float64) {
 	q.update(f)
 }
 
-// underShare reports whether a request may pass although the queue is full.
+// underShare reports whether a request may be admitted although the queue is full, because its flow uses less than its
+// fair share.
 func (q *Queue[T]) underShare(f *Flow[T], cost int) bool {
 	if !q.o.Overcommit || q.active > maxOvercommitted {
 		return false

@@ -46,7 +46,7 @@ func TestQueue_SharesFollowWeightsNotConnectionsOrRequestSizes(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		o := Options{Discipline: Discipline(seed % 2), Limit: 128, Overcommit: seed%4 < 2, Burst: 512}
 		maxCost := 300
-		if o.Discipline == ByOccupancy { // occupancy is only as fine-grained as one request
+		if o.Discipline == ByOccupancy { // allow more error, because occupancy changes in steps of one whole request
 			o.Limit, maxCost = 1000, 8
 		}
 		apps, weights := make([]*app, 2+rnd.IntN(4)), 0
@@ -166,12 +166,12 @@ func TestQueue_ConnectionsOfOneClientShareItEqually(t *testing.T) {
 			c, _ := q.Next()
 			c.served, c.maxWait, total = c.served+c.cost, max(c.maxWait, total-c.since), total+c.cost
 			if c.since = total; total < 3*128*len(conns) {
-				c.maxWait = 0 // ignore the start, when one connection has the flow to itself
+				c.maxWait = 0 // ignore the start, when the first connection has no competitors yet
 			}
 			q.Enqueue(&flow, c.cost, 0, c)
 			q.Release(&flow, c.cost)
 		}
-		// A light connection waits for about one unit of each other connection, and for one whole request.
+		// A light connection waits for about one cost unit per competing connection, plus one whole request.
 		if light, want := conns[0], heavy+2*128; light.maxWait > want {
 			t.Errorf("beside %d: a light connection waited for %d units, want at most %d", heavy, light.maxWait, want)
 		}

@@ -1,9 +1,9 @@
 package fair
 
-// waiting is a request that has not been admitted.
+// waiting is a queued request that has not been admitted yet.
 type waiting[T any] struct {
 	turn    Turn
-	arrival uint64 // breaks ties
+	arrival uint64 // arrival order, which breaks ties between equal virtual finish times
 	cost    int
 	item    T
 }

@@ -3,7 +3,8 @@ package fair
 import "time"
 
 const (
-	// minWindow is the smallest window, in cost units. Smaller batches would cost too much throughput.
+	// minWindow is the smallest amount of work, in cost units, that the leader's commit pipeline may be limited to.
+	// Smaller batches would cost too much throughput.
 	minWindow = 128
 	// queueDelay is the delay that the commit pipeline may add to twice its unloaded latency.
 	queueDelay = 3 * time.Millisecond
@@ -25,15 +26,16 @@ func (w *window) target() time.Duration { return 2*w.base + queueDelay }
 // pipeline, were applied at now. backlogged is true if other writes are waiting for the window.
 func (w *window) observe(start, now time.Duration, load int, backlogged bool) {
 	latency := now - start
-	unloaded := load <= minWindow || w.size == minWindow && load <= 2*minWindow // the last write may exceed the window
+	// At the minimum size, allow twice the window, because the last admitted write may overshoot it.
+	unloaded := load <= minWindow || w.size == minWindow && load <= 2*minWindow
 	switch {
 	case w.base == 0 && unloaded, latency < w.base:
 		w.base = latency
-	case unloaded: // base rises slowly, so that it adapts to a slower disk but not to a single stall
+	case unloaded: // raise the base latency slowly, to adapt to a slower disk but not to a single stall
 		w.base += (latency - w.base) / 64
 	}
 	if start < w.adjusted {
-		return // these writes do not show the effect of the last change yet
+		return // these writes were proposed before the last resize, so they do not show its effect
 	}
 	switch {
 	case latency > w.target():

@@ -26,19 +26,19 @@ type WriteScheduler[T any] struct {
 	contention ContentionDetector
 	clients    map[Client]*writer[T]
 	sessions   map[wire.SessionID]*writingSession[T]
-	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers, in order of arrival
+	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers per server, in arrival order
 	barriers   []T                            // barriers that are ready for Next
-	admitted   proposal[T]                    // the write that awaits Proposed; its flow is nil if there is none
+	admitted   proposal[T]                    // the write just admitted, until the caller reports its zxid
 	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
-	resting    proposal[T]                    // an applied heavy write still in the window; flow is nil if none
+	resting    proposal[T]                    // a large write that still occupies the window after it was applied
 	restUntil  time.Duration
 	flushing   bool
 }
 
-// The window cannot throttle a single large write. So while other writes are waiting, a slow write of at least
-// heavyWrite cost units keeps occupying the window after the leader has applied it, for 1/restFraction of its latency
-// and at most maxRest. Followers that apply it more slowly catch up meanwhile. Otherwise their lag would grow with each
-// such write, and delay all of their clients.
+// The window of writes in flight cannot throttle a single large write. So while other writes are waiting, a slow write
+// of at least heavyWrite cost units keeps occupying the window after the leader has applied it. This pause lasts
+// 1/restFraction of the write's latency, at most maxRest, and lets slower followers catch up. Otherwise their lag would
+// grow with each such write, and delay all of their clients.
 const heavyWrite, restFraction, maxRest = 1024, 4, 50 * time.Millisecond
 
 // Write describes consecutive writes of one session.
@@ -62,7 +62,7 @@ type writingSession[T any] struct {
 	usage  Usage
 	queued int               // number of the session's waiting writes
 	flow   *Flow[*queued[T]] // the flow in which those writes wait; nil if there are none
-	last   Turn              // Turn of the last waiting write; 0 if there are none
+	last   Turn              // virtual finish time of the last waiting write; 0 if there is none
 }
 
 type queued[T any] struct {
@@ -77,7 +77,7 @@ type queued[T any] struct {
 type proposal[T any] struct {
 	flow  *Flow[*queued[T]]
 	cost  int
-	load  int // cost in the pipeline, including this
+	load  int // total cost in the pipeline when this write was proposed, including its own
 	start time.Duration
 	zxid  wire.Zxid
 }
@@ -91,7 +91,7 @@ func NewWriteScheduler[T any]() *WriteScheduler[T] {
 
 // WriteCost returns the cost of records without decoding them.
 func WriteCost(records []schema.Record) (cost int) {
-	const multiOpBytes = 48 // of a typical operation in a multi
+	const multiOpBytes = 48 // size of a typical operation in a multi
 	bytes := 0
 	for i := range records {
 		switch r := &records[i]; {
@@ -205,7 +205,8 @@ func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 	}
 }
 
-// Tracking reports whether the scheduler needs calls of Applied.
+// Tracking reports whether any admitted write is still in flight. Only then does the caller have to report applied
+// zxids with Applied.
 func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
 
 // Applied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
@@ -235,8 +236,8 @@ func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again ti
 	return again
 }
 
-// Flush lifts the limit permanently. A leader that steps down calls it, so that it proposes all writes that it has
-// accepted.
+// Flush permanently lifts the limit on writes in flight. A leader that steps down calls it, so that it proposes all
+// writes that it has accepted.
 func (s *WriteScheduler[T]) Flush() {
 	s.flushing = true
 	s.queue.SetLimit(math.MaxInt32)

@@ -30,7 +30,7 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 				}
 			}
 			pending = slices.DeleteFunc(pending, func(other item) bool { return other == it })
-			if it.session == 0 || rnd.IntN(20) == 0 { // the session may have moved
+			if it.session == 0 || rnd.IntN(20) == 0 { // simulates a session that moves to another server
 				s.Proposed(0)
 				return
 			}
@@ -75,7 +75,7 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 // ensemble is a model of group commit: a batch takes the time of an fsync, and some CPU time for each write.
 type ensemble struct {
 	fsync, perWrite time.Duration
-	sessions        map[string]int // by client; each has one write of cost 10 outstanding
+	sessions        map[string]int // number of sessions per client; each has one write of cost 10 in flight
 }
 
 // run returns each client's share of the writes, the throughput in cost units per second, and the duration of the last

@@ -22,17 +22,18 @@ type LocalState struct {
 	Hello peermsg.Hello
 	// RetiredClusters are the cluster ids of the data that restores have replaced on this server.
 	RetiredClusters []string
-	// MayInclude is node.MayIncludeStandaloneLog, bound to this server's log.
+	// MayInclude reports whether this server's log may have begun as a copy of a standalone server's log that ends at
+	// the given zxid. See node.MayIncludeStandaloneLog.
 	MayInclude func(wire.Zxid) bool
 }
 
 // Verdict says whether a peer's data are compatible with this server's.
 type Verdict int
 
-// The verdicts.
+// The outcomes of comparing two servers' data.
 const (
 	Accepted        Verdict = iota
-	RestoreConflict         // a restored backup meets live data, or another backup
+	RestoreConflict         // one server was restored from a backup; the other has live data or another backup
 	UnrelatedData           // both have data, and neither history includes the other
 	OtherCluster            // the cluster ids differ
 )
@@ -81,7 +82,7 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 		return nil
 	}
 	if peer.Groups == peermsg.GroupsUnknown && peer.ClusterVersions.High >= schema.ClusterVersionGroups {
-		return nil // that server may have groups, but does not send them
+		return nil // the peer may have groups but does not send them, so the rules cannot be compared
 	}
 	mine, err := quorumRule(own)
 	if err != nil {

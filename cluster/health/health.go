@@ -28,7 +28,7 @@ const (
 // State is the state of one member.
 type State string
 
-// The states. Only Serving is healthy.
+// The states of a member. Only Serving counts as healthy.
 const (
 	Serving State = "serving"
 	Lagging State = "lagging" // the member has been missing a committed write for more than MaxLag
@@ -145,7 +145,7 @@ func Assess(v View) Report {
 	r.FailureTolerance = tolerance(v.Quorum, healthy)
 	switch {
 	case v.fresh() && !v.Quorum.IsQuorum(r.votersIn(Serving, Lagging)):
-		// a voter needed for the quorum is still receiving a snapshot
+		// The serving voters are not a quorum, for example while one is still receiving a snapshot.
 		r.Status = Unavailable
 	case len(r.Problems) > 0:
 		r.Status = Degraded
@@ -169,7 +169,7 @@ func (v View) observe(m *Member) {
 	case m.Leader:
 		m.State = Serving
 	case m.ID == v.Self && (i < 0 || !v.fresh() || !v.Progress[i].Serving):
-		// this server is serving, so ignore a report from before it joined
+		// This server knows that it is serving, even if the leader's last report is from before it joined.
 		m.State = Serving
 	case !v.fresh():
 		m.State = Unknown

@@ -70,7 +70,7 @@ func ConfigIsFinal(version, committed wire.Zxid) bool { return version == 0 || c
 
 // Health summarizes the membership for operators.
 type Health struct {
-	Voters, Unreachable int // all voters, and those that are unreachable
+	Voters, Unreachable int // the number of voters, and how many of them are unreachable
 	Standbys            int // observers that are up to date
 	Paused              bool
 }

@@ -34,10 +34,12 @@ func SameCluster(a, b string) bool {
 
 // HaveUnrelatedData reports whether this server and the sender of h both have data, and neither history includes the
 // other. That happens when an ensemble bootstraps without a server that has data. Both keep their data until an
-// operator decides. includes is MayIncludeStandaloneLog for this server's log.
+// operator decides. The callback reports whether this server's log may contain a standalone log that ends at a given
+// zxid.
 func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid) bool) bool {
 	switch {
-	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.ClusterID, ImportedID): // package restore decides about restored data
+	// Two servers with imported or restored data are compared by package restore instead.
+	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.ClusterID, ImportedID):
 		return false
 	case h.ClusterID != "":
 		return h.ClusterID != cluster
@@ -45,9 +47,9 @@ func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid)
 	return h.StoredData.LastZxid != 0 && h.StoredData.ClusterID == "" && !includes(h.StoredData.LastZxid)
 }
 
-// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log that
-// ends at last. low is the last record trimmed from this log, and ends has its last record of each epoch. If too much
-// has been trimmed to tell, it returns true, and the leader decides.
+// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log. Its
+// arguments are the last zxid trimmed from this log, this log's last zxid in each epoch, and the standalone log's last
+// zxid. If too much has been trimmed to tell, it returns true, and the leader decides.
 func MayIncludeStandaloneLog(low wire.Zxid, ends []wire.Zxid, last wire.Zxid) bool {
 	reaches := func(end wire.Zxid) bool { return end.Epoch() == last.Epoch() && end >= last }
 	return low.Epoch() > last.Epoch() || reaches(low) || slices.ContainsFunc(ends, reaches)

@@ -13,9 +13,11 @@ type LineageVerdict int
 
 // The outcomes of a lineage comparison.
 const (
-	// Compatible means that the lineages do not conflict. Package handshake may still reject the link.
+	// Compatible means that the two servers' histories and configurations do not conflict. Package handshake may still
+	// reject the link.
 	Compatible LineageVerdict = iota
-	// Superseded means that this server must not lead until it has the peer's newer configuration.
+	// Superseded means that the peer has a newer committed configuration, and that this server must not lead until it
+	// has that configuration too.
 	Superseded
 	// Mismatched means that both servers have data from running standalone, and that the data differ.
 	Mismatched
@@ -29,9 +31,9 @@ const (
 // other.
 func (v LineageVerdict) RefusesLink() bool { return v >= Mismatched }
 
-// CompareLineage compares this server's lineage with a peer's, to detect a split brain or a stale configuration. The
-// two servers are assumed to belong together, because one has the other's address in its configuration or among its
-// discovery addresses.
+// CompareLineage compares this server's lineage (cluster id, history and configuration) with a peer's, to detect a
+// split brain or a stale configuration. The two servers are assumed to belong together, because one has the other's
+// address in its configuration or among its discovery addresses.
 //
 // Invariant: CompareLineage(a, b) and CompareLineage(b, a) are never both SplitBrainLost.
 func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
@@ -55,7 +57,7 @@ func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
 	case writable(self) && writable(peer):
 		return contest(comparePrecedence(self, peer), peer)
 	case (writable(self) || writable(peer)) && !(slices.Contains(self.Members, peer.Address) && slices.Contains(peer.Members, self.Address)):
-		return SplitBrainWon // the two groups never try to link, so only this verdict alerts their operators
+		return SplitBrainWon // the two groups do not list each other, so no failed handshake would alert the operators
 	}
 	return Compatible
 }
@@ -63,7 +65,8 @@ func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
 // compareSameCluster compares two members of one cluster.
 func compareSameCluster(self, peer peermsg.Lineage) LineageVerdict {
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
-	clones := self.IsSoleVoter && peer.IsSoleVoter && self.ConfigVersion == peer.ConfigVersion // two clones of a sole voter diverge with their next writes
+	// Two copies of a sole voter's disk will diverge with their next writes.
+	clones := self.IsSoleVoter && peer.IsSoleVoter && self.ConfigVersion == peer.ConfigVersion
 	if !diverged(self, peer) && !clones {
 		if behind {
 			return Superseded
@@ -71,7 +74,7 @@ func compareSameCluster(self, peer peermsg.Lineage) LineageVerdict {
 		return Compatible
 	}
 	order := cmp.Or(cmp.Compare(lastSharedZxid(self, peer), lastSharedZxid(peer, self)), compareBools(ahead, behind))
-	if clones { // the original has been serving for longer
+	if clones { // prefer the original over its copy, which has been serving for a shorter time
 		order = cmp.Or(order, compareBools(self.Serving, peer.Serving), cmp.Compare(len(peer.History), len(self.History)))
 	}
 	order = cmp.Or(order, comparePrecedence(self, peer))
@@ -85,7 +88,7 @@ func compareSameCluster(self, peer peermsg.Lineage) LineageVerdict {
 	case behind && (!ahead || order < 0):
 		return Superseded
 	}
-	return Compatible // a quorum decides, and the other history is moved aside: see zab.LogDiverged
+	return Compatible // no fencing: a quorum picks one history, and the other is quarantined (see zab.LogDiverged)
 }
 
 // contest decides which side of a split brain is fenced. order is positive if this server's group takes precedence.
@@ -101,7 +104,7 @@ func contest(order int, peer peermsg.Lineage) LineageVerdict {
 func comparePrecedence(a, b peermsg.Lineage) int {
 	return cmp.Or(
 		compareBools(unused(b), unused(a)),
-		// A group that runs at the address of the other group's member was formed later.
+		// If one group runs at an address that the other lists as a member, it was formed later, and loses.
 		compareBools(overlap(a.Members, b.LinkedMembers), overlap(b.Members, a.LinkedMembers)),
 		compareBools(meantToJoin(b, a), meantToJoin(a, b)),
 		cmp.Compare(a.Voters, b.Voters),
@@ -126,8 +129,8 @@ func yields(a, b peermsg.Lineage) bool {
 // unused reports whether a group has no client znodes, and has never been reconfigured.
 func unused(l peermsg.Lineage) bool { return l.ConfigVersion == 0 && l.Znodes == 0 }
 
-// established reports whether a server's data permanently belong to one group. The second condition is for the sole
-// server of a static configuration, which has no cluster id.
+// established reports whether a server's data permanently belongs to one ensemble. That is so if the server has a
+// cluster id, or has served as the only member of a static configuration, which never gets a cluster id.
 func established(l peermsg.Lineage) bool {
 	return l.ClusterID != "" || len(l.Members) == 1 && (l.Serving || l.Fenced)
 }

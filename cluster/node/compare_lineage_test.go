@@ -14,13 +14,13 @@ import (
 
 var z = wire.MakeZxid
 
-// grownLineage is server 2 of an ensemble that grew from server 1 at zxid (1, 30).
+// grownLineage describes server 2 of an ensemble that grew from server 1 alone, at zxid (1, 30).
 func grownLineage() peermsg.Lineage {
 	return peermsg.Lineage{Server: 2, Address: "b", ClusterID: "e", AppliedZxid: z(1, 50), LastZxid: z(1, 50), History: peermsg.History{}.AppendAfter(0, peermsg.Tenure{First: 1, Number: 11}),
 		Znodes: 5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, LinkedMembers: []string{"b", "c"}, Serving: true}
 }
 
-// snapshotLineage is server 1, restored from a volume snapshot taken at zxid (1, 20).
+// snapshotLineage describes server 1 after a restore from a volume snapshot taken at zxid (1, 20).
 func snapshotLineage() peermsg.Lineage {
 	l := grownLineage()
 	l.Server, l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Voters = 1, "a", z(1, 20), z(1, 20), 0, 1
@@ -118,7 +118,7 @@ func TestProbe_DiscoversAtEveryTickWhileAMemberIsMissing(t *testing.T) {
 	s.does(s.Tick(f), NextTick{time.Second})
 	s.PeerDisconnected(1)
 	s.does(s.Tick(f), Probe{"a"}, Discover{}, NextTick{time.Second})
-	s.does(s.Tick(f), NextTick{time.Second}) // both are still in flight
+	s.does(s.Tick(f), NextTick{time.Second}) // no new probe or lookup starts while the previous ones are in flight
 }
 
 func TestBootstrap_ReportsOnlyVotersThatMissInitLimit(t *testing.T) {

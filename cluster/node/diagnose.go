@@ -17,13 +17,13 @@ type UnavailableCause int
 const (
 	Electing           UnavailableCause = iota // a quorum is reachable, and has not elected a leader yet
 	Syncing                                    // the leader has not brought this server up to date yet
-	ProbingForEnsemble                         // this server is a quorum by itself, but first waits to be probed
+	ProbingForEnsemble                         // a sole voter waits to be probed by a possible ensemble
 	NoQuorum                                   // too few voters are reachable
 	NotMember                                  // too few voters are reachable, and this server is not in its own configuration
 	QuorumDataLost                             // too few of the reachable voters have their data
 	FormerQuorumLost                           // the voters are a quorum of the edited zoo.cfg, but not of the old one
 	LeaderUnreachable                          // the others have a leader, to which this server has no link
-	Removed                                    // the serving ensemble does not list this server
+	Removed                                    // an ensemble is serving, and its membership does not list this server
 	LogsDiverged                               // a quorum would need servers that have committed different writes
 	TreesDiffer                                // digest mismatch: no quorum has the same tree
 	StandaloneDiffers                          // a voter has different standalone data
@@ -33,8 +33,8 @@ const (
 	Fenced                                     // this server has lost a split brain
 )
 
-// maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis blames this server's
-// data.
+// maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
+// data as the cause.
 const maxRejections = 4
 
 // Diagnosis says why a member is unavailable.
@@ -42,7 +42,7 @@ type Diagnosis struct {
 	UnavailableCause                       UnavailableCause
 	Unreachable, EmptyVoters, IntactVoters []wire.ServerID // the voters, by whether they are reachable and have their data
 	QuorumSize                             int             // 0 if groups, weights or former configurations apply
-	Missing                                []wire.ServerID // with FormerQuorumLost: the voters that the previous configuration needs
+	Missing                                []wire.ServerID // for FormerQuorumLost: the absent previous voters
 	Leader                                 wire.ServerID
 	Peer                                   wire.ServerID // the conflicting peer, for StandaloneDiffers and StandaloneRejected
 	Address                                string        // address of the member with the later configuration, for StaleConfig
@@ -103,8 +103,8 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 	switch {
 	case m.rejections >= maxRejections:
 		d.UnavailableCause, d.Peer, d.Leader = StandaloneRejected, m.rejectedBy, wire.Nobody
-	// If the leader cannot match imported data with its log, only a quorum that has formed without this server may
-	// replace them.
+	// This server's imported data has been rejected repeatedly. The leader may replace such data only if it has a
+	// quorum without this server, so report what that quorum lacks.
 	case m.disk.Imported && m.failed >= maxRejections && len(d.Unreachable) > 0:
 		d.UnavailableCause, d.Leader = NoQuorum, wire.Nobody
 	case m.disk.Imported && m.failed >= maxRejections && len(d.EmptyVoters) > 0:
@@ -113,7 +113,8 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.UnavailableCause, d.Leader = LogsDiverged, wire.Nobody
 	case m.hasRole():
 		d.UnavailableCause, d.Leader = Syncing, m.leader
-	case d.Leader != wire.Nobody && !slices.Contains(d.Unreachable, d.Leader): // a leader dials all its members
+	// The leader is reachable but has not linked to this server, although it dials all its members.
+	case d.Leader != wire.Nobody && !slices.Contains(d.Unreachable, d.Leader):
 		d.UnavailableCause = Removed
 	case d.Leader != wire.Nobody:
 		d.UnavailableCause = LeaderUnreachable

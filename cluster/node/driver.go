@@ -12,19 +12,19 @@ import (
 type Host interface {
 	// LocalState returns the current state of the disk and the configuration.
 	LocalState() LocalState
-	// After performs the effects of an event after a delay.
+	// After calls event after a delay, and performs the effects that it returns.
 	After(delay time.Duration, event func() []Effect)
 
-	// Effects on the disk.
+	// The next methods act on the log. Each performs the Effect of the same name.
 	AwaitLog()
 	ResetEpochs()
 
-	// Effects on the elector.
+	// The next methods act on the elector. Each performs the Effect of the same name.
 	StartElection(StartElection)
 	ReloadDiskState(ReloadDiskState)
 	ResignLeadership()
 
-	// Roles: leader, follower and read-only.
+	// The next methods start and stop the leader, follower and read-only roles.
 	StartRole(StartRole)
 	Serve(Serve)
 	Suspend()
@@ -32,13 +32,13 @@ type Host interface {
 	StopReadOnlyRole()
 	EndReadOnlyMode()
 
-	// Effects on the network and DNS.
+	// The next methods use the network and DNS.
 	Send(zab.Send)
 	Probe(address string)
 	Discover()
 	Leave()
 
-	// Reports to operators.
+	// The next methods report conditions to operators.
 	NeedsOperator(why string)
 	Halt(Halt)
 	ReportSplitBrain(ReportSplitBrain)
@@ -59,7 +59,7 @@ type Effect interface{ perform(*Machine, Host) }
 type (
 	// AwaitLog waits until the log is durable; answered by Flushed.
 	AwaitLog struct{}
-	// DelayElection performs AwaitLog after Delay, which postpones the next election.
+	// DelayElection postpones the next election: after Delay, the log is flushed and the election starts.
 	DelayElection struct{ Delay time.Duration }
 	// ResetEpochs clears the current epoch and the epoch history on disk, so that this server counts as empty again.
 	ResetEpochs struct{}
@@ -70,7 +70,7 @@ type (
 		Ineligible bool // this server must not lead
 		HasServed  bool // the server has served clients since its process started
 	}
-	// ReloadDiskState tells the elector that the log position has changed since StartElection, after ResetEpochs.
+	// ReloadDiskState gives the elector this server's new log position, after its epochs were reset during an election.
 	ReloadDiskState struct{ Disk zab.DiskState }
 	// StartRole starts a leader or a follower, and passes it the queued join requests in order.
 	StartRole struct {
@@ -82,7 +82,7 @@ type (
 	// Serve lets the leader or follower serve clients.
 	Serve struct {
 		FirstOfLeadership bool // first Serve since this role started
-		FirstOfProcess    bool // the process has not served before, or has reset its epochs since
+		FirstOfProcess    bool // the first Serve since the process started, or since it reset its epochs
 	}
 	// Suspend tells clients that there is no leader.
 	Suspend struct{}
@@ -96,13 +96,15 @@ type (
 	StopRole struct{ Handover bool }
 	// SuspendCandidacy asks the host to call ResumeCandidacy after Duration. Until then, this server cannot be elected.
 	SuspendCandidacy struct{ Duration time.Duration }
-	// NextTick calls Tick after a delay.
+	// NextTick schedules the next call of Machine.Tick, which drives the split-brain probes.
 	NextTick struct{ After time.Duration }
-	// Probe exchanges lineages with the server at Address. The host then calls OnProbeResult, even if the probe fails.
+	// Probe sends a split-brain probe to Address, in which both servers describe their histories. The host then calls
+	// OnProbeResult, even if the probe fails.
 	Probe struct{ Address string }
 	// Discover resolves the discovery addresses. The host then calls Discovered, even if the lookup fails.
 	Discover struct{}
-	// NeedsOperator reports a digest mismatch that no majority resolves.
+	// NeedsOperator reports that the servers' trees differ and no quorum agrees on one, so that an operator must
+	// intervene.
 	NeedsOperator struct{ Reason string }
 	// Halt reports that this server is fenced. JoinRejections are the replies to the queued join requests.
 	Halt struct {

@@ -13,7 +13,7 @@ import (
 
 // emptyState is the state of a server with an empty log, whose ensemble may have to bootstrap.
 type emptyState struct {
-	disk                   zab.DiskState          // as of the start of the last election
+	disk                   zab.DiskState          // the persistent state when the last election started
 	served                 bool                   // this process has served clients, and has not reset its epochs since
 	peerClusters           map[string]bool        // cluster ids of the data that other servers have
 	answered               map[wire.ServerID]bool // servers that have reported their log position

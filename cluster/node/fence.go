@@ -5,8 +5,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Fence says why a server must not serve: it has lost a split brain against Winner or, if that is nil, for the given
-// Reason.
+// Fence says why a server must not serve. Winner describes the other side of a split brain that this server has lost.
+// If Winner is nil, Reason gives the cause.
 type Fence struct {
 	Self   peermsg.Lineage
 	Winner *peermsg.Lineage

@@ -8,9 +8,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// LocalState is a host's description of its server's disk and configuration.
+// LocalState describes a server's disk and configuration. The Machine's driver supplies it.
 type LocalState struct {
-	// AppliedZxid must be read before History, so that History covers it.
+	// AppliedZxid must be read before History, so that the epoch history includes the epoch of that zxid.
 	AppliedZxid, LastZxid wire.Zxid
 	CurrentEpoch          wire.Epoch
 	History               peermsg.History
@@ -25,8 +25,8 @@ type LocalState struct {
 	Addresses     map[wire.ServerID]string // addresses of the configuration's members, and of this server
 }
 
-// Status is the part of a server's lineage (see peermsg.Lineage) that comes from the Machine and not from the disk. It
-// is immutable, so a host may pass it to other goroutines.
+// Status is the in-memory part of what a server tells its peers about itself, such as whether it is serving or fenced.
+// It is immutable, so a driver may pass it to other goroutines.
 type Status struct {
 	self                     wire.ServerID
 	serving, leading, fenced bool
@@ -43,7 +43,8 @@ func (m *Machine) Status() Status {
 	return s
 }
 
-// Lineage returns the lineage that the server sends in handshakes and probes.
+// Lineage returns the summary of this server's cluster id, history and configuration that it sends in handshakes and
+// probes, so that peers can detect a split brain.
 func (s Status) Lineage(f LocalState) peermsg.Lineage {
 	l := peermsg.Lineage{Server: s.self, Address: f.Addresses[s.self], AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, History: f.History.TrustedPart(max(f.CurrentEpoch, f.LastZxid.Epoch())),
 		Znodes: f.Znodes, ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
@@ -54,7 +55,8 @@ func (s Status) Lineage(f LocalState) peermsg.Lineage {
 			l.LinkedMembers = append(l.LinkedMembers, f.Addresses[id])
 		}
 	}
-	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.IsSoleVoter)) { // a quorum has stored the cluster id
+	// Announce the cluster id only once a quorum has stored it.
+	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.IsSoleVoter)) {
 		l.ClusterID = f.StoredClusterID
 	}
 	if f.StoredClusterID == "" && f.LastZxid == f.StandaloneLog.Zxid {
@@ -98,12 +100,12 @@ func lacksConfig(a, b peermsg.Lineage) bool {
 	if n := len(a.History); a.Leading && n > 0 && b.ConfigVersion.Epoch() >= a.History[n-1].First {
 		last = max(last, b.ConfigVersion) // followers may commit a leader's record before its own disk has it
 	}
-	// The version of a restored configuration is not the zxid of any record.
+	// The first condition excludes a configuration restored from a backup, whose version is not the zxid of any record.
 	return contains(b.History, b.AppliedZxid, b.History, b.ConfigVersion) && !contains(a.History, last, b.History, b.ConfigVersion)
 }
 
-// lastSharedZxid returns a's last zxid in the last leader tenure that a and b share, or 0 if no such tenure is known.
-// This tells an original disk from its copy, which never has more records of that tenure.
+// lastSharedZxid returns a's last zxid under the last leader that both a and b have followed, or 0 if no such leader is
+// known. This distinguishes an original disk from its copy, which never has more records from that leader.
 func lastSharedZxid(a, b peermsg.Lineage) wire.Zxid {
 	mine, theirs := historyUpTo(a.History, a.AppliedZxid), historyUpTo(b.History, b.AppliedZxid)
 	for i, t := range slices.Backward(mine) {
@@ -113,7 +115,7 @@ func lastSharedZxid(a, b peermsg.Lineage) wire.Zxid {
 			return a.AppliedZxid
 		case isMark(mine, i+1):
 			return wire.Zxid(mine[i+1].Number)
-		default: // an epoch rollover
+		default: // the same leader continued in a new epoch (epoch rollover)
 			return wire.Zxid(mine[i+1].First) << 32
 		}
 	}

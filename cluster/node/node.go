@@ -30,16 +30,16 @@ type Machine struct {
 	o         Options
 	leader    wire.ServerID // the current leader; wire.Nobody during an election
 	elections uint64        // ElectionID of the last StartElection
-	looking   bool          // an election is running, with the log position in disk
+	looking   bool          // an election is running
 	serving   bool
-	failed    int // consecutive roles that ended before serving
+	failed    int // consecutive attempts to lead or follow that ended before serving
 
-	rejections int // roles that ended before a leader accepted this server's standalone data
+	rejections int // attempts to follow that ended before a leader accepted the standalone data
 	rejectedBy wire.ServerID
 
-	needSnapshot bool   // the tree may be wrong
+	needSnapshot bool   // the tree may be wrong, and must be replaced by the leader's snapshot
 	halted       bool   // no role starts until an operator intervenes
-	yielding     bool   // ineligible for now, so that another server becomes the leader
+	yielding     bool   // this server stays out of elections for now, so that another one leads
 	diverged     bool   // stepped down because this log and a voter's have diverged
 	fence        *Fence // why this server must not serve; nil if it may
 	shuttingDown bool
@@ -84,7 +84,8 @@ func (m *Machine) Stopped() bool { return m.stopped }
 
 func (m *Machine) hasRole() bool { return m.leader != wire.Nobody }
 
-// Flushed answers AwaitLog with the state of the disk, and starts an election.
+// Flushed starts an election. The driver calls it with the state of the disk once the log is durable, in reply to
+// AwaitLog.
 func (m *Machine) Flushed(d zab.DiskState) []Effect {
 	if m.stopped || m.halted || m.hasRole() {
 		return nil
@@ -128,7 +129,8 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 
 // OnRoleServing reports that the leader or follower is ready for clients. A read-only role must stop first.
 func (m *Machine) OnRoleServing() []Effect {
-	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self { // the role is about to end
+	// Do not serve: this server is fenced, or leads with a stale configuration, so the role is about to end.
+	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self {
 		return nil
 	}
 	if m.reading = false; m.reader {
@@ -136,7 +138,8 @@ func (m *Machine) OnRoleServing() []Effect {
 		return []Effect{StopReadOnlyRole{}}
 	}
 	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.served}
-	m.needSnapshot, m.yielding = false, false // only now, since peers may still follow a leader that has stepped down
+	// Become electable again only now, because until now peers may still have followed this server as their leader.
+	m.needSnapshot, m.yielding = false, false
 	m.serving, m.served, m.diverged = true, true, false
 	m.superseded, m.listening, m.rejections = nil, false, 0
 	return []Effect{s}
@@ -182,6 +185,6 @@ func (m *Machine) restartElection() Effect {
 	if m.failed++; m.failed < 2 {
 		return AwaitLog{}
 	}
-	const doublings = 5 // enough to reach maxPause, and without overflow
+	const doublings = 5 // enough doublings to reach maxPause, but too few to overflow
 	return DelayElection{min(minPause<<min(m.failed-2, doublings), maxPause)}
 }

@@ -152,7 +152,8 @@ func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 	hears(1, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(1, self, second)}, false, false) // a second join attempt
 	hears(1, &peermsg.Leave{JoinID: peermsg.NewJoinID(1, self, first)}, false, false)         // this Leave ends only the first attempt
 	hears(2, &peermsg.Leave{JoinID: peermsg.NewJoinID(2, self, first)}, false, false)
-	hears(5, &peermsg.Leave{JoinID: peermsg.NewJoinID(self, 5, second)}, false, false) // an answer to this server
+	// This Leave refers to this server's own attempt to join server 5, so 5 stays queued.
+	hears(5, &peermsg.Leave{JoinID: peermsg.NewJoinID(self, 5, second)}, false, false)
 	s.PeerDisconnected(3)
 	held := s.elect(self)[0].(StartRole).Joiners
 	if len(held) != 4 || held[0].From != 0 || held[1].From != 4 || held[2].From != 5 || held[3].From != 1 || held[3].Info.JoinID < second {

@@ -36,7 +36,8 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 		return false, nil
 	case *peermsg.Leave:
 		if q.JoinID.MatchesDirection(from, m.o.Self) {
-			// otherwise the Leave ends this server's own attempt to follow the sender
+			// The sender withdraws its join requests. A Leave in the other direction would only end this server's own
+			// attempt to follow the sender.
 			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinID <= q.JoinID })
 		}
 	case *peermsg.FollowerInfo:

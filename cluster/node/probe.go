@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// discoverEvery is the interval between two probes of the discovery addresses. With the time for a probe, it bounds
-	// how long a split brain lasts once its groups can reach each other.
+	// discoverEvery is the interval between two probes of the discovery addresses. Together with the probe timeout, it
+	// bounds how long a split brain lasts once its two sides can reach each other.
 	discoverEvery = 4 * time.Second
-	// conflictTimeout is how long a conflict is reported after it was last observed.
+	// conflictTimeout is how long a split brain is still reported after it was last observed.
 	conflictTimeout = 3 * discoverEvery
-	// linkTimeout is how long a serving ensemble that answers this server's probes may take to link to it: see
-	// excluded.
+	// linkTimeout is how long a serving ensemble may answer this server's probes without linking to it, before this
+	// server concludes that it is not a member of that ensemble.
 	linkTimeout = 2 * discoverEvery
 	// maxAddresses bounds the discovery addresses, and the addresses learned from other servers, that are probed.
 	maxAddresses = 64
@@ -36,12 +36,12 @@ type prober struct {
 	uptime       time.Duration // the server's uptime at the last Tick
 	nextDiscover time.Duration
 	discovering  bool
-	listening    bool                     // this server is a quorum by itself, and ListenTime has not passed
+	listening    bool                     // this sole voter waits to be probed by a possible ensemble before it leads
 	seeds        []string                 // the discovery addresses
-	suspects     map[string]time.Duration // members of a conflicting group, by address, with when to stop probing
+	suspects     map[string]time.Duration // addresses on the other side of a split brain, with when to stop probing
 	inFlight     map[string]bool
 
-	conflict      *peermsg.Lineage // the peer lineage of the reported split brain; nil if there is none
+	conflict      *peermsg.Lineage // the other side of the reported split brain; nil if there is none
 	conflictUntil time.Duration
 	// excludedSince and excludedUntil span the time in which a serving ensemble has answered probes without linking to
 	// this server: see excluded.
@@ -57,8 +57,8 @@ func (m *Machine) Start(f LocalState) []Effect {
 	if m.o.ProbeInterval == 0 {
 		return []Effect{AwaitLog{}}
 	}
-	// Only a disk that has been in use can be out of date. An empty self-managed server has already waited for probes
-	// before its bootstrap.
+	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
+	// empty self-managed server has already waited before its bootstrap.
 	m.listening = m.o.Reconfig && alone(m.o.Self, f.Config) && f.LogIntact
 	return append([]Effect{AwaitLog{}}, m.probe(f)...)
 }
@@ -110,7 +110,8 @@ func (m *Machine) Discovered(f LocalState, addresses []string) []Effect {
 	return m.probeAll(m.Status().Lineage(f), m.seeds)
 }
 
-// OnProbeResult answers a Probe. peer is nil if no member has answered.
+// OnProbeResult handles the reply to a split-brain probe that was sent to address. peer is nil if no member has
+// answered.
 func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Lineage) []Effect {
 	if delete(m.inFlight, address); peer == nil {
 		return nil
@@ -118,8 +119,9 @@ func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Line
 	return m.OnPeerLineage(f, *peer, true)
 }
 
-// OnPeerLineage handles a peer's lineage, from a handshake or a probe. trusted is true if the peer has authenticated or
-// was dialed by this server. Only a trusted peer can make this server dial further addresses.
+// OnPeerLineage checks the cluster id, history and configuration that a peer has sent in a handshake or a probe.
+// trusted is true if the peer has authenticated or was dialed by this server. Only a trusted peer can make this server
+// dial further addresses.
 func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool) []Effect {
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
@@ -129,7 +131,8 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool
 			m.identical[peer.Server] = true
 		}
 	}
-	// In a self-managed ensemble, the peer may list this server's address for a newer member with another id.
+	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address
+	// for a newer member with another id.
 	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
 	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == Superseded) {
 		if m.uptime >= m.excludedUntil {

@@ -8,8 +8,8 @@ import (
 
 // readOnlyState is the state of read-only mode.
 type readOnlyState struct {
-	after    time.Duration // time without a leader after which reads are served; 0: they never are
-	readable bool          // the disk has been read, and all data in the tree was committed
+	after    time.Duration // time without a leader after which read-only mode starts; 0 disables it
+	readable bool          // the disk has been read, and all data in the tree is committed
 	reading  bool
 	reader   bool // the read-only role has not stopped yet
 	ready    bool // a leader or follower is waiting for the read-only role to stop

@@ -33,7 +33,7 @@ func (s StoredIdentity) MayRunStandalone(self wire.ServerID) (ok bool, members [
 type StoredLog struct {
 	StoredIdentity
 	Accepted  wire.Epoch
-	Trimmed   wire.Zxid // the last entry that was trimmed
+	Trimmed   wire.Zxid // zxid of the last entry that was trimmed from the log
 	LogIntact bool
 	Imported  bool // the log began with a backup or an import
 }

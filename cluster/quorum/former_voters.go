@@ -24,9 +24,9 @@ func (c Config) WithFormer(former []Config) Config {
 	return c
 }
 
-// CountBy returns the configuration by which a server counts votes, given the configuration c from its zoo.cfg. used
-// holds the persisted quorum rules that the server has used since it last served clients. store is used, plus c's rule
-// if that is new; the server must persist store before it votes.
+// CountBy returns the configuration by which a server counts votes: c, from its zoo.cfg, plus the former quorum rules
+// that must still agree. The argument lists the rules that the server has persisted since it last served clients. The
+// second result is that list with c's rule added, if the list is not empty. The server must persist it before it votes.
 func (c Config) CountBy(used []string) (counted Config, store []string, err error) {
 	var former []Config
 	for _, rule := range used {

@@ -20,8 +20,8 @@ type Quorum interface {
 }
 
 // MayBootstrap reports whether the ensemble may be starting for the first time. No server can then have lost an
-// acknowledged record, so servers without an intact log may count towards a quorum. all says that servers includes
-// every voter.
+// acknowledged record, so servers without an intact log may count towards a quorum. The first argument says whether the
+// log positions of all voters are given.
 //
 // It is a bootstrap if no server has logged a record or has been part of an established quorum. No request is proposed
 // before a quorum has intact logs, so a bootstrap can be interrupted at any point and start over.
@@ -30,7 +30,7 @@ type Quorum interface {
 // served yet; the others are then new, or have a copy of that data. Any other record shows that the ensemble has run
 // before, so that records may have been lost.
 func MayBootstrap(all bool, servers ...peermsg.LogPosition) bool {
-	var imported wire.Zxid // where the imported data ends
+	var imported wire.Zxid // the last zxid of the imported data
 	for _, s := range servers {
 		if !s.LostLog && !s.LogIntact {
 			imported = max(imported, s.LastZxid)

@@ -25,7 +25,7 @@ func TestMajority_MatchesBruteForce(t *testing.T) {
 			}
 			votes[id] = rnd.Intn(2) == 0
 		}
-		acked[200], votes[200] = 100, true // not a voter
+		acked[200], votes[200] = 100, true // server 200 is not a voter, so it must not count
 		if got, want := m.Committed(acked), brute(m.Voters, acked); got != want {
 			t.Fatalf("%d voters, acks %v: committed %v, want %v", n, acked, got, want)
 		}

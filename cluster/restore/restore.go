@@ -123,7 +123,7 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 	case member.Restore.ID != "":
 		has = "was " + DescribeRestorePoint(member.Restore)
 	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedID):
-		// the member may have received the same backup from its leader
+		// No conflict: the member may have received the same backup from its leader.
 		return 0, ""
 	}
 	return 0, fmt.Sprintf("this server was %s; server %d %s%s. Nothing is replaced. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again; "+

@@ -22,7 +22,7 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 	for name, c := range map[string]struct {
 		own, other peermsg.Hello
 		replaced   []string
-		want       string // "" if they may link
+		want       string // the expected error; "" if the two servers may connect
 	}{
 		"same backup":            {own: hello(1, node.ImportedID, monday, false), other: hello(2, node.ImportedID, monday, false)},
 		"late with same backup":  {own: hello(1, node.ImportedID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"a"}},

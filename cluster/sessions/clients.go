@@ -18,8 +18,8 @@ import (
 type Clients struct {
 	*Forwarder
 	local   *Local           // nil unless this role owns the server's local sessions
-	awaits  bool             // OwnLocalSessions is still to be called
-	created []wire.SessionID // sessions created while awaits is true
+	awaits  bool             // the server has local sessions, which this role has not been given yet
+	created []wire.SessionID // sessions created before this role was given the local sessions
 	over    bool
 }
 
@@ -50,9 +50,9 @@ func (c *Clients) End() (created []wire.SessionID) {
 	return created
 }
 
-// Admit attaches a connection to a session. It returns either the answer or a request for the leader. inForce is the
-// cluster version of the last record applied here. If local sessions are enabled, new sessions are local only from
-// schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
+// Admit attaches a connection to a session. It returns either the answer or a request for the leader. The second
+// argument is the cluster version of the last record applied here. If local sessions are enabled, new sessions are
+// local only from schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
 func (c *Clients) Admit(q *Admit, inForce uint8, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
 	switch {
 	case c.over:
@@ -78,8 +78,8 @@ func (c *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 	return c.local.FilterWrites(requests)
 }
 
-// Committed completes the upgrades of local sessions. It must be called with every committed record, before the tree
-// applies it.
+// Committed completes the upgrades of local sessions to global ones. It must be called with every committed record,
+// before the tree applies it.
 func (c *Clients) Committed(records []schema.Record) {
 	switch {
 	case c.local != nil:

@@ -111,7 +111,7 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 	}
 }
 
-// versions is a fake Learners that supports supportedVersion, and has applied records of cluster version inForce.
+// versions is a fake Learners with a settable highest supported cluster version and applied cluster version.
 type versions struct {
 	learners
 	supportedVersion, inForce *uint8

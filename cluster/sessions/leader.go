@@ -24,10 +24,10 @@ type Leader struct {
 	self     wire.ServerID
 	learners Learners
 	table    *Table // nil until Begin
-	raised   bool   // RaiseClusterVersion has proposed its no-op record
+	raised   bool   // the no-op record that activates the new cluster version has been proposed
 	// held queues the events that arrive before Begin.
 	held []held
-	wall int64 // wall-clock time at time 0, in milliseconds since 1970
+	wall int64 // wall-clock time at monotonic time 0, in Unix milliseconds
 }
 
 // Learners are the servers that follow a leader. Package zab's Leader implements this.
@@ -96,7 +96,7 @@ func NewLeader(self wire.ServerID, learners Learners) *Leader {
 	return &Leader{self: self, learners: learners}
 }
 
-// HasBegun reports whether Begin has been called.
+// HasBegun reports whether the existing sessions have been loaded, so that requests are no longer queued.
 func (l *Leader) HasBegun() bool { return l.table != nil }
 
 // SessionList contains the sessions that exist when a leader is established.
@@ -193,7 +193,8 @@ func (l *Leader) FilterWrites(requests []schema.Record, now time.Duration) []sch
 	return passed
 }
 
-// OnLeaderVerified completes the VerifyLeader for t. z is the last zxid that had been proposed when it was requested.
+// OnLeaderVerified answers a sync or resumes a session, now that a quorum has confirmed this server's leadership. z is
+// the last zxid that had been proposed when the confirmation was requested.
 func (l *Leader) OnLeaderVerified(t *PendingRequest, z wire.Zxid, now time.Duration, effects []Effect) []Effect {
 	if t.admit != nil {
 		return l.admit(t, now, effects)
@@ -272,8 +273,8 @@ func (l *Leader) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]i
 	return l.table.ends(now, wall)
 }
 
-// Expire ends session id or, if id is 0, all sessions with a timeout of at most by. Test servers use it so that
-// application tests need not wait for a real timeout.
+// Expire ends session id or, if id is 0, all sessions whose timeout is at most the given duration. Test servers use it
+// so that application tests need not wait for a real timeout.
 func (l *Leader) Expire(id wire.SessionID, by, tick time.Duration) []wire.SessionID {
 	switch {
 	case l.table == nil:

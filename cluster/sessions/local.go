@@ -20,16 +20,17 @@ import (
 // the client reconnects and the upgrade turns out to be lost.
 type Local struct {
 	*LocalTable
-	// Invariant: no session is in both known and upgrading.
+	// Invariant: a session is either local or being upgraded to a global one, never both.
 	upgrading map[wire.SessionID]schema.Session // sessions whose upgrade is not committed yet; table tracks them too
 }
 
-// NewLocal returns a Local without sessions. Its parameters are those of NewLocalTable.
+// NewLocal returns an empty set of local sessions. tick is the interval between calls of Tick, and wall is the present
+// time in Unix milliseconds.
 func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 	a := NewLocalTable(self, tick, now, wall)
 	top := topByte(self)
-	// Global sessions of this server, and local sessions of other servers, can start in the same millisecond. To avoid
-	// collisions, the first id also has a bit that marks it as local, and 7 more bits of the server id.
+	// Global sessions of this server, and local sessions of other servers, can start in the same millisecond. To keep
+	// their ids distinct, a local session id also has a marker bit, and 7 more bits of the server id.
 	a.table.next[top] = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | 1<<15 | uint64(self)>>8&0x7f<<8)
 	return &Local{a, make(map[wire.SessionID]schema.Session)}
 }
@@ -38,7 +39,7 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 // It returns nil if the request must go to the leader.
 func (l *Local) Admit(q *Admit, keep bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
-		l.forget(q.Session) // the session is in the tree, so the upgrade has committed
+		l.forget(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
 	} else if upgrading && q.MissingAfterSync && bytes.Equal(s.Password, q.Password) {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
@@ -78,10 +79,12 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 		s, known := l.known[d.Session]
 		local := d.Flags&schema.FlagLocal != 0
 		switch {
-		case !known && local: // the session has ended, or another connection has made it global
-		case known && d.SessionGeneration < l.table.present[d.Session]: // a newer connection owns the session
+		case !known && local: // drop the write: the session has ended, or another connection has made it global
+		// Drop the write: a newer connection owns the session.
+		case known && d.SessionGeneration < l.table.present[d.Session]:
 		case known && !local:
-			rest := requests[i:] // all requests come from one connection
+			// The remaining requests belong to the same session, since they come from one connection.
+			rest := requests[i:]
 			if closes := func(r schema.Record) bool { return r.Op == wire.OpCloseSession }; slices.ContainsFunc(rest, closes) {
 				l.forget(d.Session)
 			} else {
@@ -102,7 +105,8 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 	return passed
 }
 
-// Committed completes the upgrades that these records commit. From then on, only the leader expires those sessions.
+// Committed marks as global the local sessions whose upgrade these records commit. From then on, only the leader
+// expires those sessions.
 func (l *Local) Committed(records []schema.Record) {
 	for i := range records {
 		if len(l.upgrading) == 0 {
@@ -114,7 +118,8 @@ func (l *Local) Committed(records []schema.Record) {
 	}
 }
 
-// MarkGlobal is like Committed, for sessions that were created while no role owned the local sessions: see Clients.
+// MarkGlobal marks as global the given sessions, whose upgrade was committed while no leader or follower owned the
+// local sessions.
 func (l *Local) MarkGlobal(ids []wire.SessionID) {
 	for _, id := range ids {
 		l.created(id)

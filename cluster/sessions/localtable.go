@@ -17,7 +17,7 @@ type LocalTable struct {
 	self  wire.ServerID
 	table *Table
 	known map[wire.SessionID]schema.Session
-	wall  int64 // wall-clock time at time 0, in milliseconds since 1970
+	wall  int64 // wall-clock time at monotonic time 0, in Unix milliseconds
 }
 
 // NewLocalTable returns a LocalTable without sessions. Tick will be called every tick. wall is the present
@@ -33,7 +33,7 @@ func (a *LocalTable) Admit(q *Admit, now time.Duration) Answer {
 		if !known || !bytes.Equal(s.Password, q.Password) {
 			return RefuseSession{q.Conn}
 		}
-		a.table.track(q.Session, q.TimeoutMillis, now) // the session may be paused: see Local.pause
+		a.table.track(q.Session, q.TimeoutMillis, now) // restart the timeout, which read-only mode may have suspended
 	}
 	id, g := a.table.Admit(a.self, q.Session, q.TimeoutMillis, now, a.wall+now.Milliseconds())
 	if q.Session == 0 && a.Password != nil {

@@ -12,11 +12,12 @@ import (
 // continue and new sessions are local too. Otherwise the sessions end as soon as there is a leader.
 type ReadOnlySessions struct {
 	*LocalTable
-	local *Local // owner of LocalTable; nil if the sessions end with read-only mode
+	local *Local // the server's local sessions; nil if the sessions end with read-only mode
 }
 
 // NewReadOnlySessions returns the sessions for read-only mode. local holds the server's local sessions and may be nil.
-// inForce is the cluster version of the last record applied. The other parameters are those of NewLocalTable.
+// The third argument is the cluster version of the last record applied. The other parameters are those of
+// NewLocalTable.
 func NewReadOnlySessions(self wire.ServerID, local *Local, inForce uint8, tick, now time.Duration, wall int64) *ReadOnlySessions {
 	if local == nil || inForce < schema.ClusterVersionLocalSessions { // some member may be unable to read a local session's later writes
 		return &ReadOnlySessions{LocalTable: NewLocalTable(self, tick, now, wall)}

@@ -22,9 +22,10 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 		return a.Session
 	}
 	returns, silent, absent, upgrading := open("a"), open("b"), open("c"), open("d")
-	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}}) // never commits
+	// Starts an upgrade to a global session, which never commits.
+	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}})
 
-	now := 10 * time.Second // no client activity meanwhile, since no server accepted connections
+	now := 10 * time.Second // far beyond the timeouts; the clients could not reconnect during this time
 	r := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, now, 0)
 	admit := func(id wire.SessionID, password string) Answer {
 		return r.Admit(&Admit{Conn: 5, Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: id != 0}, now)

@@ -32,10 +32,11 @@ type Table struct {
 
 	tracker *expiry.Tracker
 	slack   func(timeout time.Duration) time.Duration
-	// Invariant: a session's entry in present never decreases, and FilterWrites rejects writes with a lower generation.
+	// Invariant: the generation recorded for a session never decreases, and writes with a lower generation are
+	// rejected.
 	present map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
 	last    schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
-	next    map[uint8]wire.SessionID                    // the next session id for each first byte: see fresh
+	next    map[uint8]wire.SessionID                    // the next session id for each server id byte
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be

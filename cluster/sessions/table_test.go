@@ -18,7 +18,7 @@ func TestTable_NewIDs_AreUnused(t *testing.T) {
 	first, _ := newTable(nil).Admit(2, 0, 4000, 0, 1000)
 	table := newTable(map[wire.SessionID]int32{first: 4000, first + 1: 4000, first + 3: 4000})
 	for _, want := range []wire.SessionID{first + 2, first + 4, first + 5} {
-		// skips ids in use, as after a clock step back
+		// Ids that are already in use must be skipped, as happens after the clock has been set back.
 		if id, _ := table.Admit(2, 0, 4000, 0, 1000); id != want || uint64(id)>>56 != 2 {
 			t.Errorf("session id = %v, want %v", id, want)
 		}

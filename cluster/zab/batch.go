@@ -25,7 +25,7 @@ func (b *Batch) clusterVersion() uint8 { return b.Records[len(b.Records)-1].Clus
 type Position struct {
 	AcceptedEpoch wire.Epoch // ZooKeeper's acceptedEpoch: the last epoch acknowledged with AckEpoch
 	CurrentEpoch  wire.Epoch // ZooKeeper's currentEpoch: the last epoch acknowledged with AckNewLeader
-	LastZxid      wire.Zxid  // the last record that is durable in its log
+	LastZxid      wire.Zxid  // the last record that is durable in the server's log
 	CommittedZxid wire.Zxid  // the last record known to be committed, and applied
 	// EpochEnds contains the last record of each epoch in the log, newest first.
 	EpochEnds      []wire.Zxid
@@ -99,9 +99,10 @@ func EnteredEpochEmpty(current wire.Epoch, last wire.Zxid) bool { return current
 // less reports whether the history of a is older than that of b.
 func less(a, b peermsg.LogPosition) bool { return quorum.ComparePositions(a, b) < 0 }
 
-// common returns the last zxid that two logs share, given the last zxid of each epoch in both. A log holds a prefix of
-// each epoch's records. So in the newest epoch that both have, the logs match up to the shorter prefix, and in
-// everything before it. The result is at least committed, because every leader has all committed records.
+// common returns the last zxid that the leader's and a learner's logs share, given the last zxid of each epoch in both.
+// A log holds a prefix of each epoch's records. So in the newest epoch that both have, the logs match up to the shorter
+// prefix, and in everything before it. The result is never below the learner's commit point, because every leader has
+// all committed records.
 func common(leader []wire.Zxid, learner []wire.Zxid, committed wire.Zxid) wire.Zxid {
 	best := committed
 	for _, a := range learner {
@@ -163,9 +164,9 @@ func (q *queue) take(z wire.Zxid) (taken []*Batch) {
 	return taken
 }
 
-// applicable returns the zxid up to which committed records may be applied, if the log is durable up to durable. A
-// reconfiguration has to wait for the log, because applying it stores the membership in files of its own, which a
-// restart must not find ahead of the log.
+// applicable returns the zxid up to which committed records may be applied, given the commit point and the last zxid
+// that is durable in the local log. A reconfiguration must be durable locally first, because applying it writes the
+// membership to separate files, which a restart must not find ahead of the log.
 func (q queue) applicable(committed, durable wire.Zxid) wire.Zxid {
 	if committed <= durable {
 		return committed
@@ -198,14 +199,14 @@ func (q *queue) drop(after wire.Zxid) {
 
 // window caches recent encoded records for learners, like ZooKeeper's committedLog.
 //
-// Invariant: it holds every sealed record after low.
+// Invariant: it holds every record after the zxid low that has been appended to the log.
 type window struct {
 	batches []*sealed
 	low     wire.Zxid
 	bytes   int
 }
 
-// sealed is an encoded batch.
+// sealed is a batch of encoded records that is closed to further requests.
 type sealed struct {
 	entries []schema.Entry
 	size    int
@@ -225,8 +226,8 @@ func (w *window) add(b *Batch) {
 	w.bytes += s.size
 }
 
-// shrink drops the oldest batches until the rest fits in limit bytes. It keeps the batches after logged, which
-// cannot be read from the log yet.
+// shrink drops the oldest cached batches until the rest fits in limit bytes. It keeps the batches after the given zxid,
+// because they cannot be read back from the log yet.
 func (w *window) shrink(limit int, logged wire.Zxid) {
 	n := 0
 	for w.bytes > limit && n < len(w.batches) && w.batches[n].last() <= logged {

@@ -69,7 +69,8 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 // without it.
 func (p *pipeline) applyBacklogFull() bool {
 	p.window.shrink(p.o.CacheBytes, min(p.applied, p.durable))
-	return p.window.bytes > p.o.CacheBytes+p.o.WindowBytes && p.phase != retiring // the last batch must not wait for a slow disk
+	// A leader that is stepping down must not let a slow disk hold back its last batch.
+	return p.window.bytes > p.o.CacheBytes+p.o.WindowBytes && p.phase != retiring
 }
 
 // waitForGroupCommit reports whether the pending batch should wait for more requests even though no batch is in flight:
@@ -121,7 +122,8 @@ func (p *pipeline) seal(out []Effect) []Effect {
 	return out
 }
 
-// pack encodes a batch and gives it to this server's log.
+// pack encodes a batch, adds it to the batches in flight and to the cache for learners, and appends it to this server's
+// log.
 func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 	packed := make([]byte, 0, size)
 	b.Entries = make([]schema.Entry, len(b.Records))
@@ -182,7 +184,7 @@ func (p *pipeline) apply(out []Effect) []Effect {
 	return out
 }
 
-// release handles the requests and syncs that were queued in stalled.
+// release handles the requests and syncs that were queued during a reconfiguration, an epoch rollover or the bootstrap.
 func (p *pipeline) release(out []Effect) []Effect {
 	stalled := p.stalled
 	p.stalled = nil

@@ -12,7 +12,8 @@ import (
 // no special record or epoch. Each record carries its version, so a later leader learns the active version from its log
 // and snapshot.
 //
-// Invariant: while a member holds the cluster version, only a FinalizeRequest raises it above heldAt.
+// Invariant: while a member has upgrade.autoFinalize=false, only a FinalizeRequest raises the version above that of the
+// data.
 
 // versionGate decides the cluster version of new records.
 type versionGate struct {
@@ -41,7 +42,7 @@ func (v *versionGate) supportedByAll() uint8 {
 	return to
 }
 
-// ceiling returns the latest cluster version that may become active without a FinalizeRequest.
+// ceiling returns the highest cluster version that may become active without an operator finalizing the upgrade.
 func (v *versionGate) ceiling() uint8 {
 	if v.ClusterVersionHeld() {
 		return min(v.heldAt(), v.o.ClusterVersion)
@@ -81,8 +82,8 @@ func (v *versionGate) finalize() {
 }
 
 // supportedByConnected returns the highest cluster version that all connected members support, serving or not, and that
-// no hold prevents. A reconfiguration that needs this version activates it once the request has been authorized. From
-// then on, members that were down and return with an older release are rejected.
+// upgrade.autoFinalize=false does not block. A reconfiguration that needs this version activates it once the request
+// has been authorized. From then on, members that were down and return with an older release are rejected.
 func (v *versionGate) supportedByConnected() uint8 {
 	to := v.ceiling()
 	for _, id := range v.config.AllServers() {
@@ -134,8 +135,8 @@ func (l *Leader) ProposalClusterVersion() (clusterVersion uint8, earlier, absent
 	return l.version.active, earlier, absent
 }
 
-// OutdatedReason returns the reason for rejecting a server that supports cluster versions up to reads, when the
-// ensemble is at clusterVersion, or "" if the server may join. An outdated server would apply records by different
+// OutdatedReason returns why a server must be rejected, given the highest cluster version that it supports and the
+// ensemble's active one. It returns "" if the server may join. An outdated server would apply records by different
 // rules.
 func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
 	if clusterVersion <= max(reads, schema.ClusterVersionFirst) {

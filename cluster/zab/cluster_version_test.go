@@ -16,7 +16,7 @@ func reads(id wire.ServerID, p Position, voter bool, clusterVersion uint8) *peer
 	return m
 }
 
-// proposes has the leader propose a record, and returns its cluster version.
+// proposes makes the leader propose a record, and returns the record's cluster version.
 func (r *term) proposes() uint8 {
 	r.t.Helper()
 	r.step(submit(1))
@@ -27,7 +27,7 @@ func (r *term) proposes() uint8 {
 	return a.Batch.clusterVersion()
 }
 
-// logged has all servers acknowledge all records.
+// logged makes all servers acknowledge all records.
 func (r *term) logged() {
 	for id := range r.l.learners {
 		r.heard(id, &peermsg.Ack{JoinID: r.l.learners[id].join, Zxid: r.l.pipeline.proposed})

@@ -8,25 +8,27 @@ import "time"
 // commitDelay holds the batch briefly instead, and backs off when that does not help.
 type commitDelay struct {
 	last    int           // records in the batch in flight; 0 once it has committed
-	sent    time.Duration // when that batch was sent
-	took    time.Duration // the batch's commit latency
-	back    time.Duration // when the batch was committed
-	others  int           // records already pending at that time
+	sent    time.Duration // when the last batch was sent
+	took    time.Duration // the last batch's commit latency
+	back    time.Duration // when the last batch was committed
+	others  int           // number of records that were pending when the last batch committed
 	writers float64       // moving average of the number of concurrent writers
 	fewest  int           // minimum number of writers for a delay
 	until   time.Duration // end of the current delay; 0 if there is none
-	told    bool          // the driver has been sent a FlushWithin for this wait
+	told    bool          // a flush timer has been requested for the current delay
 	doubt   int           // backoff score: rises with useless delays, falls with useful ones
 	rest    int           // number of upcoming batches to send without delay
 }
 
 const (
-	// Batches are delayed only between these numbers of writers: fewer gain too little, and more fill batches anyway.
+	// Group commit delays a batch only if the number of concurrent writers is in this range. With fewer, the gain is
+	// too small, and with more, batches fill up anyway.
 	fewWriters, manyWriters = 16, someRecords
-	// A delay is capped at maxWait, and at timesTook times the last commit latency.
+	// A group commit delay lasts at most 2 ms, and at most three times the last commit latency.
 	maxWait, timesTook = 2 * time.Millisecond, 3
-	// A useless delay adds notPaid to the backoff score (doubt), up to maxDoubt, and a useful one subtracts 1. Once the
-	// score reaches someDoubt, each useless delay disables delays for the next 2^(doubt-someDoubt) batches.
+	// Backoff for group commit delays that do not help. A useless delay adds 3 to the backoff score, up to 16, and a
+	// useful one subtracts 1. Once the score reaches 6, each useless delay disables delays for the next 2^(score-6)
+	// batches.
 	notPaid, someDoubt, maxDoubt = 3, 6, 16
 	// faster is the factor by which the arrival rate must rise during a delay for the delay to count as useful.
 	faster = 4

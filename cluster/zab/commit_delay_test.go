@@ -13,7 +13,7 @@ func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		clients      load
-		fewest, most int // records in a batch
+		fewest, most int // expected range of the average number of records in a batch
 		helps        bool
 	}{
 		{"they write again once they are answered", load{back: time.Millisecond}, 40, 50, true},
@@ -44,7 +44,7 @@ func (l load) run(wait *commitDelay) (records, size int) {
 		l.steady = clients
 	}
 	var due [clients]time.Duration
-	for i := range due { // half of them begin while a batch of the others is in progress
+	for i := range due { // stagger the clients' first writes, so that half arrive while the others' batch is in flight
 		due[i] = time.Duration(i) * each / clients
 	}
 	var queued, inFlight []int

@@ -78,8 +78,8 @@ func (d *digestChecker) compare(out []Effect) []Effect {
 	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.probe.zxid, d.probe.value), Halt: true}, out)
 }
 
-// expel disconnects the servers whose digest differs from right, the quorum's; they rejoin and get a snapshot. If the
-// leader's own digest differs, it steps down.
+// expel disconnects the servers whose digest differs from the quorum's; they rejoin and get a snapshot. If the leader's
+// own digest differs, it steps down.
 func (d *digestChecker) expel(right uint64, out []Effect) []Effect {
 	if d.probe.value != right {
 		return d.end(RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",

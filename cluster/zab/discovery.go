@@ -53,10 +53,12 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		// the voter has already accepted d.epoch, so restart discovery with a higher one
 		return d.proposeEpoch(m.AcceptedEpoch+1, out)
 	case d.phase < broadcasting && !d.hasQuorum(true, everyone):
-		return d.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
+		// A server with data has joined, so this is no bootstrap, and voters that may have lost their log no longer
+		// count.
+		return d.keepQuorum(out)
 	case m.AcceptedEpoch > d.epoch && (n.voter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
-		// A voter that has accepted the rollover epoch also ends the tenure, because it may have accepted that epoch
-		// from another leader.
+		// The learner has accepted a later epoch, so this leader must step down. For a voter, that holds even if it is
+		// the epoch of this leader's own rollover, because the voter may have accepted it from another leader.
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
 	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
@@ -131,7 +133,7 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 	case n.stage != joined:
 		return out
 	case m.Epoch != d.epochToAccept():
-		if d.phase >= synchronizing { // a rollover happened since NewEpoch was sent
+		if d.phase >= synchronizing { // the epoch has rolled over since NewEpoch was sent, so send it again
 			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
 		}
 		return out
@@ -208,9 +210,9 @@ func (d *discovery) chooseClusterID() {
 	}
 }
 
-// onStart starts discovery at once if this server is a quorum by itself, which weights allow even with other voters;
-// otherwise it waits for learners. A server that never had and cannot get peers keeps its epoch: there is no other
-// leader and no stale message to fence off.
+// onStart starts discovery at once if this server is a quorum by itself, which weights allow even with other voters.
+// Otherwise it waits for learners. A standalone server keeps its epoch, because there is no other leader and no stale
+// message to fence off.
 func (d *discovery) onStart(out []Effect) []Effect {
 	switch {
 	case !d.quorum.IsQuorum(map[wire.ServerID]bool{d.o.Self: true}):
@@ -220,7 +222,7 @@ func (d *discovery) onStart(out []Effect) []Effect {
 	}
 	d.epoch, d.sync.currentStored, d.acceptedStored = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch), d.pos.LogIntact, true
 	d.phase = synchronizing
-	if !d.pos.LogIntact { // mark the log as intact
+	if !d.pos.LogIntact { // a standalone server is its own quorum, so it can mark its log as intact at once
 		d.pos.LogIntact, d.pos.LostLog = true, false
 		return append(out, SetCurrentEpoch{d.epoch, d.pos.ClusterID, true})
 	}

@@ -59,7 +59,7 @@ type (
 	// Sync asks for the last proposed zxid. SyncPoint answers it once a quorum has verified this server's leadership in
 	// a round that started after the Sync arrived. Ticket is opaque, and is returned in the answer.
 	Sync struct{ Ticket any }
-	// LogRead answers ReadLog.
+	// LogRead is the result of ReadLog: the records from the leader's log that a learner lacks.
 	LogRead struct {
 		Peer    wire.ServerID
 		JoinID  peermsg.JoinID
@@ -85,7 +85,7 @@ type (
 
 // Effects of both roles.
 type (
-	// Send is a message to another server.
+	// Send asks the driver to send a message to another server.
 	Send struct {
 		To      wire.ServerID
 		Message peermsg.PeerMessage
@@ -109,7 +109,7 @@ type (
 	// ClusterVersionChanged says that the next Commit has the first record of a later cluster version. From is the
 	// version before it, 0 if there was no record.
 	ClusterVersionChanged struct{ From, To uint8 }
-	// Serve lets the server serve clients, from this epoch on.
+	// Serve tells the driver that this server may serve clients, in the given epoch.
 	Serve struct{ Epoch wire.Epoch }
 	// RoleEnded says that the leader or follower has ended. It is the last effect.
 	RoleEnded struct {

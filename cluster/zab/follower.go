@@ -14,7 +14,7 @@ import (
 type FollowerOptions struct {
 	Self, Leader  wire.ServerID
 	Voter         bool
-	JoinID        peermsg.JoinID // id of this attempt to join: see node.Machine.NextJoinID
+	JoinID        peermsg.JoinID // identifies this attempt to join the leader
 	LeaderVersion uint8          // the highest cluster version that the leader supports
 	// InitTimeout is how long the leader may take for each step of discovery and synchronization.
 	InitTimeout time.Duration
@@ -29,12 +29,12 @@ type Follower struct {
 	epoch    wire.Epoch
 	// Invariant: accepted never decreases, and an epoch is acknowledged only once it is durable.
 	accepted  wire.Epoch
-	fresh     bool // epoch had not been accepted before this leader proposed it
+	fresh     bool // the leader's epoch was newly accepted, not accepted before from another leader
 	newLeader *peermsg.NewLeader
-	history   wire.Zxid // last record appended before NewLeader arrived
+	history   wire.Zxid // the last zxid of the leader's history, as of NewLeader
 	serving   bool
 	receiving bool          // a snapshot transfer is in progress
-	answered  bool          // the leader has answered
+	answered  bool          // the leader has answered FollowerInfo
 	asked     time.Duration // when FollowerInfo was last sent
 	ended     bool
 
@@ -45,12 +45,12 @@ type Follower struct {
 	committed wire.Zxid // records up to this zxid are committed once they are durable locally
 	onQuorum  wire.Zxid // records up to this zxid are committed, even if not durable locally
 	applied   wire.Zxid
-	state     state     // as of the last record applied
+	state     state     // cluster version and membership as of the last record applied
 	told      wire.Zxid // last zxid acknowledged to the leader
 	tail      queue     // records appended but not yet applied
 	progress  time.Duration
 	now       time.Duration
-	filled    MemoryUsage // last usage reported to the leader
+	filled    MemoryUsage // the memory usage last reported to the leader
 }
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
@@ -143,7 +143,7 @@ func (f *Follower) leave(why string, out []Effect) []Effect {
 
 func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	if leadersJoin(m) != f.m.JoinID {
-		return out // for another attempt to join
+		return out // ignore a message that belongs to another attempt to join
 	}
 	f.progress, f.answered = f.now, true
 	switch m := m.(type) {
@@ -188,7 +188,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.PauseWrites:
 		return append(out, PauseClients{})
 	case *peermsg.SnapshotBegin:
-		f.receiving = true // the driver receives a snapshot, and rebuilds the tree
+		f.receiving = true // the driver stores the snapshot, and then restarts the replica from it
 	case *peermsg.Leave:
 		return f.over("the leader says: "+m.Reason, out)
 	}

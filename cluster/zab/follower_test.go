@@ -69,7 +69,8 @@ func TestFollower_NewLeader_AcknowledgesWhatIsOnDisk(t *testing.T) {
 	step(AcceptedEpochStored{2})
 	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
 	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 2}))
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(2, 1), 1).Entries})) // arrives after SetCurrentEpoch
+	// A proposal after NewLeader, which AckNewLeader must not cover.
+	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(2, 1), 1).Entries}))
 	if ack, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{2}), 1); !ok || ack.Zxid != wire.MakeZxid(1, 7) {
 		t.Fatalf("got ack %v, want AckNewLeader for 0x100000007", ack)
 	}

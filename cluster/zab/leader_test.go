@@ -101,13 +101,14 @@ func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 	hears(joins(3), 0)
 	hears(leaves(5), 0)
 	hears(joins(4), 0)
-	hears(&peermsg.Leave{JoinID: peermsg.NewJoinID(r.l.o.Self, 2, 9<<8)}, 0) // an answer to this server
+	// This Leave refers to the leader's own earlier attempt to join server 2.
+	hears(&peermsg.Leave{JoinID: peermsg.NewJoinID(r.l.o.Self, 2, 9<<8)}, 0)
 	hears(joins(6), at(6))
 	r.step(PeerDisconnected{2})
 	hears(joins(1), at(1)) // server 2's clock has been set back
 }
 
-// follow has a server join and go through all steps until it serves.
+// follow makes a server join the leader and go through discovery and synchronization until it serves.
 func (r *term) follow(id wire.ServerID, p Position) *term { return r.joins(info(id, p), p) }
 
 func (r *term) joins(m *peermsg.FollowerInfo, p Position) *term {
@@ -160,7 +161,8 @@ func submit(n int) Submit {
 // TestLeader_StepsDownWhenOutvoted: a leader that is still waiting for learners steps down as soon as a quorum follows
 // another server.
 func TestLeader_StepsDownWhenOutvoted(t *testing.T) {
-	outvoted := PeerDisconnected{Peer: 1} // the leader's own id
+	// A disconnect with the leader's own id means that a quorum follows another leader.
+	outvoted := PeerDisconnected{Peer: 1}
 	if r := lead(t, 3, Position{}).step(outvoted); said[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader kept waiting for learners: %v", r.out)
 	}
@@ -254,7 +256,7 @@ func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 		r.step(submit(1)).step(Flush{Now: now})
 		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z})
 		if now <= time.Second {
-			r.step(Logged{z - 1}) // the disk is only slow
+			r.step(Logged{z - 1}) // the disk makes progress, so it is slow but not hung
 		}
 		r.step(Tick{Now: now})
 		if over := said[RoleEnded](r.out) != nil; over != (now > 2*time.Second) {

@@ -12,21 +12,22 @@ type stage int
 
 const (
 	joined   stage = iota
-	promised       // has sent AckEpoch
-	syncing        // is receiving records up to syncPoint
-	entering       // has been sent NewLeader
-	synced         // has sent AckNewLeader
-	serving        // has been sent UpToDate
+	promised       // the learner has accepted the new epoch (AckEpoch)
+	syncing        // the learner is receiving the records that it lacks
+	entering       // the learner has been sent NewLeader
+	synced         // the learner has acknowledged NewLeader
+	serving        // the learner has been sent UpToDate, and serves clients
 )
 
-// promise classifies a learner's AckEpoch. Only fresh ones count towards the discovery quorum.
+// promise classifies a learner's AckEpoch. Only a learner that accepts the epoch for the first time counts towards the
+// discovery quorum.
 type promise int
 
 const (
 	unpromised promise = iota
-	repeated           // had already accepted this epoch, possibly from another leader
-	fresh              // accepted this epoch for the first time
-	ahead              // has a more recent history than the leader
+	repeated           // the learner had already accepted this epoch, possibly from another leader
+	fresh              // the learner has accepted this epoch for the first time
+	ahead              // the learner has a more recent history than the leader
 )
 
 // source is where the leader gets the records that a learner lacks.
@@ -34,7 +35,7 @@ type source int
 
 const (
 	fromMemory   source = iota
-	fromLog             // a ReadLog is outstanding
+	fromLog             // the records are being read from the leader's log
 	fromSnapshot        // a snapshot is being sent; the learner rejoins after installing it
 )
 
@@ -44,35 +45,35 @@ type learner struct {
 	join         peermsg.JoinID
 	voter        bool
 	lostLog      bool // a voter that may have lost records that it had acknowledged
-	logIntact    bool // it has durably marked its log as intact
-	differs      bool // its tree may be wrong, so it gets a snapshot before it serves
-	diverged     bool // it has applied records that the leader's history lacks
+	logIntact    bool // the learner has durably marked its log as intact
+	differs      bool // the learner's tree may be wrong, so it gets a snapshot before it serves
+	diverged     bool // the learner has applied records that the leader's history lacks
 	info         *peermsg.FollowerInfo
 	history      peermsg.History
 	stage        stage
 	promise      promise
-	acceptedNext bool      // has accepted the rollover epoch from this leader: see rollover.start
-	acked        wire.Zxid // the last zxid that it has acknowledged
+	acceptedNext bool      // the learner has accepted the next epoch during an epoch rollover
+	acked        wire.Zxid // the last zxid that the learner has acknowledged
 
-	syncPoint    wire.Zxid  // NewLeader is sent once cursor reaches this zxid
+	syncPoint    wire.Zxid  // the zxid that the learner must have been sent before NewLeader
 	enters       wire.Epoch // the epoch to send in NewLeader
-	cursor       wire.Zxid  // the last record that was sent to it
-	knowsHistory bool       // has been sent the leader's current tenure history
-	excess       bool       // its log has records that the leader's does not have, and has to be truncated
-	told         wire.Zxid  // the highest commit zxid sent to it
-	toldQuorum   wire.Zxid  // the zxid of the last QuorumCommit sent to it
-	awaited      wire.Zxid  // the last record that one of its clients is waiting for
+	cursor       wire.Zxid  // the last zxid sent to the learner
+	knowsHistory bool       // the learner has been sent the leader's current epoch history
+	excess       bool       // the learner's log has records that the leader lacks, and must be truncated
+	told         wire.Zxid  // the highest commit point sent to the learner
+	toldQuorum   wire.Zxid  // the highest zxid that the learner may apply ahead of its own log
+	awaited      wire.Zxid  // the last record that a client of the learner is waiting for
 	source       source
 	flight       []flight      // proposals sent and not acknowledged
-	bytes        int           // bytes in flight
-	answered     time.Duration // when it last acknowledged a proposal, or the first one in flight was sent
+	bytes        int           // total size of the unacknowledged proposals
+	answered     time.Duration // when the learner last acknowledged, or its oldest open proposal was sent
 	heard        time.Duration
-	due          wire.Zxid // lag check: must be acknowledged within SyncTimeout of since; see late
+	due          wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
 	since        time.Duration
-	// confirmed is the last VerifyLeader round that it has acknowledged.
+	// confirmed is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
 	confirmed uint64
-	digest    *uint64     // its answer to the current digest request, or nil
-	filled    MemoryUsage // its last reported memory usage
+	digest    *uint64     // the learner's answer to the current digest request, or nil
+	filled    MemoryUsage // the learner's last reported memory usage
 	pause     pauseState
 }
 

@@ -12,8 +12,8 @@ type memoryPressure struct {
 	version *versionGate
 
 	usage   MemoryUsage // this server's memory usage
-	refuses bool        // new records get schema.FlagMemoryFull: see update
-	low     bool        // new records get schema.FlagMemoryLow: see lowFromPercent
+	refuses bool        // writes that add data are refused (schema.FlagMemoryFull)
+	low     bool        // large recursive removals are refused (schema.FlagMemoryLow)
 }
 
 // All servers hold the same tree, so they would all run out of memory together and be unable to restart. To prevent

@@ -27,7 +27,7 @@ type pipeline struct {
 	committed    wire.Zxid
 	applied      wire.Zxid     // last record handed out in a Commit
 	durable      wire.Zxid     // last record that is durable in this server's log
-	durableAt    time.Duration // when the local log last completed a write, or was last seen caught up with committed
+	durableAt    time.Duration // when the local log last completed a write, or had all committed records
 	tail         queue         // records appended but not yet applied
 	window       window
 	ends         []wire.Zxid // last record proposed in each epoch, newest first
@@ -36,9 +36,9 @@ type pipeline struct {
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
 	stalled      []Event // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
-	state        state   // as of the last record applied
+	state        state   // cluster version and membership as of the last record applied
 	packer       *schema.Packer
-	acked        map[wire.ServerID]wire.Zxid // the map that acks returns, reused
+	acked        map[wire.ServerID]wire.Zxid // scratch map of each voter's last acknowledged zxid
 }
 
 // newPipeline returns the pipeline of a leader that has just been elected.
@@ -86,7 +86,8 @@ func (p *pipeline) full() bool {
 	}
 }
 
-// sealed returns the zxid of the last record in the window. Later ones are in the pending batch.
+// sealed returns the zxid of the last record that has been encoded and appended to the log. Later ones are still in the
+// pending batch.
 func (p *pipeline) sealed() wire.Zxid {
 	if k := len(p.window.batches); k > 0 {
 		return p.window.batches[k-1].last()

@@ -13,11 +13,11 @@ type readIndex struct {
 	reconfig *reconfigurer
 	rollover *rollover
 
-	round      uint64 // number of the latest VerifyLeader round
-	inProgress bool   // a round is in progress
+	round      uint64 // number of the latest heartbeat round that verifies the leadership
+	inProgress bool   // the latest round still lacks a quorum of acknowledgements
 	// Invariant: a round answers only requests that arrived before it started.
 	current []ask // answered by the current round
-	waiting []ask // answered by the next round
+	waiting []ask // requests that arrived during the current round, and wait for the next
 }
 
 // ask is a request that waits for a VerifyLeader round. It is either a client's sync, with the zxid that it must

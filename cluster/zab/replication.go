@@ -15,7 +15,7 @@ type replicator struct {
 	pipeline *pipeline
 	version  *versionGate
 
-	ackTimer time.Duration // when SlowAckTimer expires, or has expired
+	ackTimer time.Duration // deadline of the timer for overdue acknowledgements
 }
 
 // catchUpChunkBytes is the target size of a Propose during synchronization. Small batches are merged because the cost

@@ -26,8 +26,8 @@ const (
 	slowAck = 5 * time.Millisecond
 
 	// A write to the leader's log is slow if it takes longer than slowWrite, and slowFactor times as long as the quorum
-	// took to commit it. With equally slow disks the factor is at most 2: the write in progress, then this one. So
-	// leadership moves only towards faster disks, and cannot flap.
+	// took to commit it. If all disks are equally slow, that ratio is at most 2, because a write waits for at most one
+	// earlier write. So leadership moves only towards faster disks, and cannot flap.
 	slowWrite  = 250 * time.Millisecond
 	slowFactor = 4
 	// slowDiskTimeout is how long all writes must have been slow before the leader transfers leadership.
@@ -49,14 +49,14 @@ type diskMonitor struct {
 	batch     wire.Zxid     // last record of the batch that is being timed; 0 if there is none
 	appended  time.Duration // when that batch went to the log
 	committed bool
-	quorum    time.Duration // how long it took to commit
+	quorum    time.Duration // how long the quorum took to commit the timed batch
 	slow      bool          // every batch since slowSince was slow
 	slowSince time.Duration
 }
 
 // observe takes the pipeline's zxids, and reports whether the disk has been slow for slowDiskTimeout and still is.
 func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.Duration) bool {
-	fresh := appended > m.seen // only a batch that starts on all disks at once is a fair comparison
+	fresh := appended > m.seen // time only a newly appended batch, because it starts on all disks at once
 	m.seen = appended
 	if m.batch != 0 && !m.committed && committed >= m.batch {
 		m.committed, m.quorum = true, now-m.appended

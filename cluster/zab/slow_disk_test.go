@@ -100,7 +100,7 @@ func TestQueue_ReconfigurationIsNotApplicableAheadOfTheLog(t *testing.T) {
 func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
-		latency  [3]time.Duration // of servers 1 to 3
+		latency  [3]time.Duration // disk write latency of servers 1 to 3
 		until    time.Duration    // when the leader's disk recovers
 		transfer bool
 	}{
