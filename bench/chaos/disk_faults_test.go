@@ -12,7 +12,7 @@ import (
 func TestNewestJournal_FindsLatestWALFile(t *testing.T) {
 	dir := t.TempDir()
 	if name, err := newestJournal(dir); err == nil {
-		t.Errorf("%s in an empty directory", name)
+		t.Errorf("found the journal %s in an empty directory, want an error", name)
 	}
 	now := time.Now()
 	for i, name := range []string{"log/000009.log", "log/segment.2/000003.log", "log.2/000001.log", "log.2/segment.1/000002.log", "state.2/000004.log", "log.2/000005.ldb"} {

@@ -19,10 +19,10 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	faults := Defaults().Faults
 	a, b := plan(1, faults, 10*time.Minute), plan(1, faults, 10*time.Minute)
 	if !reflect.DeepEqual(a, b) {
-		t.Error("two plans of one seed differ")
+		t.Error("two plans from the same seed differ, want them equal")
 	}
 	if reflect.DeepEqual(a, plan(2, faults, 10*time.Minute)) {
-		t.Error("plans of two seeds are equal")
+		t.Error("the plans from two seeds are equal, want them to differ")
 	}
 	seen, together := make(map[Fault]bool), 0
 	for _, s := range a {
@@ -38,10 +38,10 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 		}
 	}
 	if together == 0 {
-		t.Error("no step has two faults")
+		t.Error("no step has two concurrent faults, want at least one")
 	}
 	if len(seen) != len(faults) {
-		t.Errorf("%d of %d faults in ten minutes", len(seen), len(faults))
+		t.Errorf("a ten-minute plan has %d kinds of faults, want all %d", len(seen), len(faults))
 	}
 }
 
@@ -50,7 +50,7 @@ func TestPlan_MatchesEarlierReleases(t *testing.T) {
 	steps := plan(1, Defaults().Faults, time.Hour)
 	const want = "1bcbf1395417e66eaf1af044553246bc425027e7732da1ca705064460ba06635"
 	if sum := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, steps))); sum != want {
-		t.Errorf("seed 1 makes another plan, which begins with %+v", steps[:3])
+		t.Errorf("the plan for seed 1 begins with %+v, want the plan of earlier releases", steps[:3])
 	}
 }
 
@@ -122,7 +122,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 		"report.json": `"seed": 1`, "history.jsonl": `"kind":"write"`, "violation1.html": "<html", "jepsen/lists.edn": "",
 		"jepsen/registers/r.edn": `:f :read, :value "y"`} {
 		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(b), words) {
-			t.Errorf("%s: no %q in %q, %v", name, words, b, err)
+			t.Errorf("%s: want %q in %q (error %v)", name, words, b, err)
 		}
 	}
 }
@@ -143,10 +143,10 @@ func TestComparison_ShowsMedianAndMax(t *testing.T) {
 		t.Errorf("got line %q in\n%s\nwant %q", line, text.String(), want)
 	}
 	if c.HasViolations() {
-		t.Error("violated, though no run has a violation")
+		t.Error("HasViolations() = true, want false: no run has a violation")
 	}
 	if c.Reports[3].Violations = []checks.Violation{{}}; !c.HasViolations() {
-		t.Error("not violated, though a run has a violation")
+		t.Error("HasViolations() = false, want true: a run has a violation")
 	}
 }
 

@@ -49,7 +49,7 @@ func TestFromSweep_DrawsALinePerTargetAndEnsembleSize(t *testing.T) {
 		}
 		for _, l := range c.Lines {
 			if len(l.Points) != len(c.XTicks) {
-				t.Errorf("%s, %s: %d points at %d places", c.Name, l.Name, len(l.Points), len(c.XTicks))
+				t.Errorf("%s, %s: got %d points, want one for each of the %d ticks", c.Name, l.Name, len(l.Points), len(c.XTicks))
 			}
 		}
 		checkFiles(t, &c)
@@ -76,7 +76,7 @@ func TestFromModel_IncludesZooKeeperPaperResults(t *testing.T) {
 		checkFiles(t, &c)
 	}
 	if charts := FromModel(madeUp([]string{load.Troupe}, []int{3}, []int{50})); charts != nil {
-		t.Errorf("%d charts of a sweep that no costs can be derived from", len(charts))
+		t.Errorf("got %d charts, want none: the sweep has too little data for the model", len(charts))
 	}
 }
 
@@ -109,11 +109,11 @@ func checkFiles(t *testing.T, c *Chart) {
 			}
 			for _, l := range c.Lines {
 				if !strings.Contains(string(b), l.Name+"</text>") {
-					t.Errorf("%s: no %q in the legend", name, l.Name)
+					t.Errorf("%s: the legend lacks %q", name, l.Name)
 				}
 			}
 			if strings.Contains(string(b), "font-family:Liberation Sans;") {
-				t.Errorf("%s: no other font is named for machines without Liberation Sans", name)
+				t.Errorf("%s: the SVG names no fallback font for machines without Liberation Sans", name)
 			}
 			if !strings.Contains(string(b), c.XLabel+"</text>") || !strings.Contains(string(b), c.YLabel+"</text>") {
 				t.Errorf("%s: an axis has no label", name)
@@ -139,7 +139,7 @@ func TestFromSweep_OmitsThroughputAtAFixedRate(t *testing.T) {
 	r.Settings.Rate = 2000
 	for _, c := range FromSweep(r) {
 		if strings.Contains(c.Name, "throughput") {
-			t.Errorf("%s shows the rate that was set", c.Name)
+			t.Errorf("got the chart %s, want no throughput chart for a fixed rate", c.Name)
 		}
 		if strings.Contains(c.Name, "latency") && !strings.Contains(c.Title, "2k") {
 			t.Errorf("got %v; want a latency title that names the rate 2k", c.Title)

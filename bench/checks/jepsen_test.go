@@ -64,7 +64,7 @@ func operations(t *testing.T, e *RunRecord, file string) (ops []porcupine.Operat
 		e := read.(map[string]any)
 		p, kind, first := e[":process"].(int), e[":type"], began[e[":process"].(int)]
 		if e[":index"] != i || crashed[p] || (kind == ":invoke") != (first == nil) {
-			t.Fatalf("%s, line %d: %v after %v", file, i+1, e, first)
+			t.Fatalf("%s, line %d: got %v after %v, want each process to alternate between invocation and completion", file, i+1, e, first)
 		}
 		if kind == ":invoke" {
 			began[p] = e

@@ -218,7 +218,7 @@ func TestCheck_DetectsEveryCorruptedHistory(t *testing.T) {
 			c.spoil(e)
 			found := CheckAll(e)
 			if len(found) == 0 {
-				t.Fatal("nothing found")
+				t.Fatal("CheckAll found no violation, want it to detect the injected error")
 			}
 			for _, v := range found {
 				if v.Check != c.check {
@@ -237,7 +237,7 @@ func drawn(t *testing.T, v Violation) {
 	t.Helper()
 	var page strings.Builder
 	if err := v.WriteHTML(&page); err != nil || page.Len() == 0 {
-		t.Errorf("Picture wrote nothing, error %v", err)
+		t.Errorf("WriteHTML wrote nothing or failed (%v), want a page", err)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestParseStep_RefusesMalformedSteps(t *testing.T) {
 	for _, text := range []string{"a", "a creat /x", "a create x", `a create "x`, "a create (", "a #x exists /", "a cut",
 		"a create /x acl(1:world)", "a sync 99999999999", "a multi {op:x}", "a {\n  creat\n}"} {
 		if step, err := ParseStep(text); err == nil {
-			t.Errorf("%q was read as %q", text, step.Text())
+			t.Errorf("%q was parsed as %q, want an error", text, step.Text())
 		}
 	}
 }
@@ -63,14 +63,14 @@ func TestScripts_RoundTripThroughText(t *testing.T) {
 	for _, s := range scripts(t) {
 		again, err := ParseScript(s.Text())
 		if err != nil || again.Text() != s.Text() {
-			t.Errorf("%s does not survive: %v", s.Name, err)
+			t.Errorf("%s: formatting and parsing changes the script (error %v), want it unchanged", s.Name, err)
 		}
 		for _, line := range s.Lines {
 			if line.Step == nil {
 				continue
 			}
 			if step, err := ParseStep(line.Step.Text()); err != nil || !reflect.DeepEqual(step, line.Step) {
-				t.Errorf("%s: %q became %v, %v", s.Name, line.Text, step, err)
+				t.Errorf("%s: formatting and parsing %q gives %v, %v; want the same step", s.Name, line.Text, step, err)
 			}
 		}
 	}
@@ -140,12 +140,12 @@ func TestCompare_IgnoresWhichConnectionSeesAZxidFirst(t *testing.T) {
 	is := same("b")
 	for _, lines := range [][2]string{{"c ping ok @4", "w ping ok @4"}, {"b closed", "b closed"}} {
 		if !is(lines[0], lines[1]) {
-			t.Errorf("%q are taken to differ", lines)
+			t.Errorf("the lines %q compare as different, want equal", lines)
 		}
 	}
 	for _, lines := range [][2]string{{"c ping ok @4", "c ping ok @5"}, {"b ping ok @4", "c ping ok @4"}, {"c closed", "w closed"}} {
 		if is(lines[0], lines[1]) {
-			t.Errorf("%q are taken to be the same", lines)
+			t.Errorf("the lines %q compare as equal, want different", lines)
 		}
 	}
 }
@@ -197,10 +197,10 @@ func TestGenerator_IsDeterministicPerSeed(t *testing.T) {
 		step, n := g.Next()
 		same, m := again.Next()
 		if n != m || step.Text() != same.Text() {
-			t.Fatalf("%s, then %s", step.Text(), same.Text())
+			t.Fatalf("the same seed generates %s and %s, want equal steps", step.Text(), same.Text())
 		}
 		if read, err := ParseStep(step.Text()); err != nil || read.Text() != step.Text() {
-			t.Fatalf("%s was read as %v: %v", step.Text(), read, err)
+			t.Fatalf("%s was parsed as %v, %v; want the same step", step.Text(), read, err)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestReconfig_RepliesMatchApache(t *testing.T) {
 	}
 	answers := strings.Split(strings.TrimSpace(string(want)), "\n")
 	if len(answers) != len(changes) {
-		t.Fatalf("%d answers of Apache for %d changes: take them anew by -record", len(answers), len(changes))
+		t.Fatalf("%d replies are recorded from Apache, want %d: record them again with -record", len(answers), len(changes))
 	}
 	got := change(t, servers.Troupe, answers)
 	for i, answer := range answers {
@@ -101,7 +101,7 @@ func TestReconfig_RepliesMatchApache(t *testing.T) {
 			as = strings.HasPrefix(got[i], request+" -> reconfig: BadArguments") && !strings.HasPrefix(answer, request+" -> reconfig: BadArguments")
 		}
 		if !as {
-			t.Errorf("Apache: %s\nTroupe: %s", answer, got[i])
+			t.Errorf("the replies differ\nApache: %s\nTroupe: %s", answer, got[i])
 		}
 	}
 }

@@ -56,7 +56,7 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 	}
 	for _, e := range IntendedDifferences {
 		if met[e.Name] == 0 {
-			t.Errorf("explained, but not met in any script: %s", e.Name)
+			t.Errorf("no script shows the intended difference %s", e.Name)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func report(t *testing.T, p scriptRun, played *Script) map[string]int {
 	differences, explained := Compare(p.s, played, p.deployment == ensemble)
 	for i, d := range differences {
 		if i == shownDifferences {
-			t.Errorf("and %d more", len(differences)-i)
+			t.Errorf("%d more differences are not shown", len(differences)-i)
 			break
 		}
 		t.Errorf("%s", d)
@@ -207,7 +207,7 @@ func scripts(t *testing.T) []*Script {
 	t.Helper()
 	paths, err := filepath.Glob(scriptPath("*"))
 	if err != nil || len(paths) == 0 {
-		t.Fatalf("no scripts: %v", err)
+		t.Fatalf("found no scripts in testdata (error %v)", err)
 	}
 	list := make([]*Script, len(paths))
 	for i, path := range paths {

@@ -74,7 +74,7 @@ func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec)
 	var following []int
 	for len(following) != 2 || slices.Contains(following, leading) {
 		if leading, err = e.Leader(ctx); err != nil {
-			t.Fatalf("servers %v follow: %v", following, err)
+			t.Fatalf("the followers are %v, want two and a leader: %v", following, err)
 		}
 		following = e.Followers(ctx)
 	}

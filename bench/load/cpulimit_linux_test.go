@@ -43,17 +43,17 @@ func TestLimit_PinsServersAndGeneratorToSeparateCPUs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := strings.TrimSpace(outputOf(t, enter, "nproc")); n != "1" {
-		t.Errorf("the server has %s processors", n)
+		t.Errorf("the server has %s CPUs, want 1", n)
 	}
 	during := mayUse(t)
 	if n := during.Count(); n != max(before.Count()-1, 1) {
-		t.Errorf("the load generator has %d of %d processors", n, before.Count())
+		t.Errorf("the load generator has %d of %d CPUs, want all but one", n, before.Count())
 	}
 	if err := undo(); err != nil {
 		t.Fatal(err)
 	}
 	if after := mayUse(t); after != before {
-		t.Errorf("%d processors before, %d after", before.Count(), after.Count())
+		t.Errorf("the process had %d CPUs before the limit and has %d after it, want the same set", before.Count(), after.Count())
 	}
 }
 
@@ -68,7 +68,7 @@ func TestLimit_QuotaUsesATemporaryCgroup(t *testing.T) {
 	}
 	quota := outputOf(t, enter, "sh", "-c", `cat "/sys/fs/cgroup/cpu$(sed -n 's/^[0-9]*:cpu[^:]*://p' /proc/self/cgroup | grep troupe-bench-)/cpu.cfs_quota_us"`)
 	if quota != "50000\n" {
-		t.Errorf("of 100000 us the server may run %q", quota)
+		t.Errorf("cpu.cfs_quota_us = %q, want 50000", quota)
 	}
 	if err := undo(); err != nil {
 		t.Fatal(err)

@@ -46,7 +46,7 @@ func TestRow_ThroughputGoalIsRelativeToApacheOrNoOpBaseline(t *testing.T) {
 	row := rowOf(map[string][]float64{Troupe: {100}, Apache: {99}})
 	row.Workload = Exists
 	if verdict := row.TargetVerdict(1); verdict != "1 times Apache's" {
-		t.Errorf("a row without an aim of its own: %s", verdict)
+		t.Errorf("verdict for a workload without its own goal = %s, want 1 times Apache's", verdict)
 	}
 }
 

@@ -97,7 +97,7 @@ func checkRows(t *testing.T, report *load.Report, o load.Options) {
 		}
 	}
 	if total == 0 {
-		t.Error("no row has an operation")
+		t.Error("no run completed an operation, want at least one")
 	}
 }
 
@@ -113,11 +113,11 @@ func checkFormats(t *testing.T, r *load.Report) {
 		t.Fatal(err)
 	}
 	if !r.StartTime.Equal(again.StartTime) {
-		t.Errorf("Began is %v, but %v after a JSON round trip", r.StartTime, again.StartTime)
+		t.Errorf("StartTime is %v, but %v after a JSON round trip", r.StartTime, again.StartTime)
 	}
 	again.StartTime = r.StartTime // copied, because the monotonic clock reading does not survive JSON
 	if !reflect.DeepEqual(r, again) {
-		t.Errorf("read  %+v\nwrote %+v", again, r)
+		t.Errorf("JSON round trip:\ngot  %+v\nwant %+v", again, r)
 	}
 	if err := r.WriteMarkdown(&asMarkdown); err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 	for line := range strings.Lines(asMarkdown.String()) {
 		n := strings.Count(line, "|")
 		if n > 0 && columns > 0 && n != columns {
-			t.Errorf("%d columns, %d expected: %s", n-1, columns-1, line)
+			t.Errorf("got %d columns, want %d: %s", n-1, columns-1, line)
 		}
 		columns = n
 	}
@@ -157,7 +157,7 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 	}
 	checkRows(t, report, o)
 	if report.Footprint != nil {
-		t.Error("there is a footprint of a server that the benchmark has not started")
+		t.Error("the report has memory results for an external server, want none")
 	}
 	checkFormats(t, report)
 	answer, err := server.FourLetterWord(t.Context(), "srvr")
@@ -183,7 +183,7 @@ func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 	}
 	for _, w := range load.ClickHouse {
 		if !regexp.MustCompile(`(?m)^\| ` + string(w) + ` \|.* \| 0 \| - \|$`).MatchString(table.String()) {
-			t.Errorf("no line for %s without errors in\n%s", w, &table)
+			t.Errorf("want a line for %s with 0 errors in\n%s", w, &table)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestOpenAll_SpreadsClientsOverServers(t *testing.T) {
 		}
 	}
 	if err := CloseAll(t.Context(), all); err != nil || open.Load() != 0 {
-		t.Errorf("%d clients are still open, %v", open.Load(), err)
+		t.Errorf("after CloseAll, %d clients are open (error %v), want none", open.Load(), err)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 func TestLatencies_RecordsOutOfRangeValues(t *testing.T) {
 	l := NewLatencies()
 	if l.PercentileMicros(50) != 0 {
-		t.Error("an empty histogram has a median")
+		t.Error("the median of an empty histogram is not 0")
 	}
 	for _, d := range []time.Duration{-time.Second, 100 * time.Microsecond, math.MaxInt64} {
 		l.Record(d)

@@ -82,7 +82,7 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	c.beginPaced(rate, 2)
 	for tick := time.NewTicker(time.Millisecond); c.sessions[0].due() < stalled; <-tick.C {
 		if ctx.Err() != nil {
-			t.Fatal("requests do not become due")
+			t.Fatal("timed out waiting for requests to become due")
 		}
 	}
 	c.stop() // stop the pacer first, so that every request was scheduled while the server was stalled
@@ -92,10 +92,10 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	}
 	l := c.sessions[0].latency
 	if n := int(l.TotalCount()); n < stalled || n != sent {
-		t.Errorf("%d latencies of %d requests", n, sent)
+		t.Errorf("recorded %d latencies, want one for each of the %d requests", n, sent)
 	}
 	if p50 := l.PercentileMicros(50); p50 < 40000 {
-		t.Errorf("the median is %v us, though half of them waited for 50 ms and more", p50)
+		t.Errorf("median latency = %v us, want at least 40 ms: half of the requests waited for 50 ms or more", p50)
 	}
 	if err := c.closeSessions(ctx); err != nil {
 		t.Error(err)
@@ -119,7 +119,7 @@ func TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst(t *testing.T) {
 	c.beginBursts(interval, requests)
 	for tick := time.NewTicker(time.Millisecond); c.sessions[1].due() < stalled*requests; <-tick.C {
 		if ctx.Err() != nil {
-			t.Fatal("requests do not become due")
+			t.Fatal("timed out waiting for requests to become due")
 		}
 	}
 	c.stop() // stop the pacer first, so that every request was scheduled while the server was stalled
@@ -129,10 +129,10 @@ func TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst(t *testing.T) {
 	}
 	for i, s := range c.sessions {
 		if n := s.latency.TotalCount(); n%requests != 0 || n < stalled*requests || n != c.sessions[0].latency.TotalCount() {
-			t.Errorf("session %d has sent %d requests, and the first one %d", i, n, c.sessions[0].latency.TotalCount())
+			t.Errorf("session %d sent %d requests, want whole bursts, and as many as the first session's %d", i, n, c.sessions[0].latency.TotalCount())
 		}
 		if p50, maxLatency := s.latency.PercentileMicros(50), s.latency.PercentileMicros(100); p50 < 40000 || maxLatency < 90000 {
-			t.Errorf("session %d: median %v us, longest %v, though the server stood still for 100 ms", i, p50, maxLatency)
+			t.Errorf("session %d: median %v us, maximum %v us; want at least 40 ms and 90 ms after a stall of 100 ms", i, p50, maxLatency)
 		}
 	}
 	if err := c.closeSessions(ctx); err != nil {
@@ -164,7 +164,7 @@ func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	}
 	c.beginPaced(1000, 5)
 	if err := c.wait(ctx); err == nil {
-		t.Error("a lost connection is not reported")
+		t.Error("wait() = nil after a lost connection, want an error")
 	}
 	_ = c.closeSessions(ctx) // closing fails, because the test has broken the connection
 }

@@ -23,11 +23,11 @@ func TestMeasure_CountsErrors(t *testing.T) {
 		r := Run{Outstanding: 2, Rate: rate, Duration: 20 * time.Millisecond, Errors: new(atomic.Int64)}
 		for sent < len(failing) {
 			if ok, err := r.Measure(t.Context(), o, addrs, fail, now); err != nil || ok.TotalCount() > 0 || r.Errors.Load() != int64(sent) {
-				t.Fatalf("rate %v: %d errors of %d requests, %v", rate, r.Errors.Load(), sent, err)
+				t.Fatalf("rate %v: counted %d errors, want %d (error %v)", rate, r.Errors.Load(), sent, err)
 			}
 		}
 		if _, err := (Run{Outstanding: 2, Rate: rate, Duration: time.Minute}).Measure(t.Context(), o, addrs, fail, now); !errors.Is(err, wire.NoNode) {
-			t.Errorf("rate %v: a run that counts no errors ends with %v", rate, err)
+			t.Errorf("rate %v: a run without an error counter returned %v, want NoNode", rate, err)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestMeasure_CountsLostSessions(t *testing.T) {
 		return time.Now(), nil
 	})
 	if n := r.Errors.Load(); err != nil || n < 1 || n > 4 { // a session lost during shutdown counts as an error, too
-		t.Errorf("%d errors for three lost sessions, %v", n, err)
+		t.Errorf("counted %d errors for three lost sessions, want 1 to 4 (error %v)", n, err)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestFit_RecoversPerOperationCosts(t *testing.T) {
 		}
 	}
 	if half, err := Fit(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) || !near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
-		t.Errorf("at half reads: %+v, %v", half, err)
+		t.Errorf("Fit at 50 percent reads = %+v, %v; want the costs that generated the sweep", half, err)
 	}
 	all := CompareWithSweep(r, load.Troupe)
 	if len(all) != 12 || MedianError(all) > 1e-6 {
@@ -73,7 +73,7 @@ func TestFit_RefusesIncompleteSweeps(t *testing.T) {
 		}
 	}
 	if _, err := Fit(made(truth, 1, 3), load.Apache, 0); err == nil {
-		t.Error("there are costs of a target that was not measured")
+		t.Error("Fit succeeded for a target that was not measured, want an error")
 	}
 }
 
@@ -108,7 +108,7 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 	heavy := truth
 	heavy.FollowerWriteCPU = 500
 	if rate, by := heavy.Predict(Ensemble{Voters: 3, Outstanding: 1e6}, fast); by != FollowerBound || !near(rate, 2e6/505) {
-		t.Errorf("followers that do most: %v by %s", rate, by)
+		t.Errorf("with costly followers, Predict = %v, %s; want 2e6/505, FollowerBound", rate, by)
 	}
 }
 

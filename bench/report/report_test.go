@@ -44,7 +44,7 @@ func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
 		t.Errorf("got %v; want the server's version in the description", s)
 	}
 	if _, err := ReadJSON[Header](strings.NewReader("{")); err == nil {
-		t.Error("a broken file is read without an error")
+		t.Error("ReadJSON accepted malformed JSON, want an error")
 	}
 }
 
@@ -55,6 +55,6 @@ func TestPercentile_PicksRankedValue(t *testing.T) {
 		}
 	}
 	if got := Percentile(nil, 50); got != 0 {
-		t.Errorf("of no values: %v", got)
+		t.Errorf("Percentile of no values = %v, want 0", got)
 	}
 }

@@ -60,7 +60,7 @@ func TestLock_MeasurementLastsUntilLockIsAcquiredOnce(t *testing.T) {
 			t.Errorf("counted %d acquisitions in %v, want 2 in 3s", handed, during)
 		}
 		if handed, during := l.count(t.Context(), time.Second); handed != 0 || during != lockTimeout {
-			t.Errorf("a lock that nobody takes: %d times in %v", handed, during)
+			t.Errorf("an unused lock was acquired %d times in %v, want 0 times in lockTimeout", handed, during)
 		}
 	})
 }

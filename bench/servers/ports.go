@@ -61,7 +61,7 @@ func ReleasePorts(ports ...int) {
 	defer claims.Unlock()
 	for _, port := range ports {
 		if claim := claims.held[port]; claim != nil {
-			_ = claim.Close() // the socket was never used
+			_ = claim.Close() // the error is irrelevant: the UDP socket only reserved the port
 			delete(claims.held, port)
 		}
 	}

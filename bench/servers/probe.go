@@ -26,7 +26,7 @@ func (s *Server) FourLetterWord(ctx context.Context, word string) (string, error
 // serve clients.
 func (s *Server) Mode(ctx context.Context) (string, error) { return probe.Mode(ctx, s.Addr) }
 
-// WaitServing waits until the server serves clients: only then srvr answers with a mode.
+// WaitServing waits until the server serves clients, which is when the four-letter word srvr reports a mode.
 func (s *Server) WaitServing(ctx context.Context) error {
 	return s.poll(ctx, "serve", func(ctx context.Context) error {
 		_, err := s.Mode(ctx)
@@ -60,7 +60,7 @@ func (s *Server) poll(ctx context.Context, what string, try func(context.Context
 
 var errExited = errors.New("the process has ended")
 
-// Sleep waits for some time, or returns an error if the context ends before.
+// Sleep waits for the given duration. It returns an error if the context ends first.
 func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

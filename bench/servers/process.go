@@ -14,7 +14,7 @@ import (
 	"troupe/actors/supervise/subprocess"
 )
 
-// Kind is the program that a server runs.
+// Kind identifies a server implementation: Troupe or Apache ZooKeeper.
 type Kind string
 
 const (
@@ -27,7 +27,7 @@ const (
 const (
 	configName   = "zoo.cfg"
 	logName      = "server.log"
-	readyTimeout = 30 * time.Second // for contexts without a deadline; a JVM takes 2 s to start
+	readyTimeout = 30 * time.Second // startup timeout if the context has no deadline; a JVM takes 2 s to start
 	pollInterval = 5 * time.Millisecond
 	logTail      = 4096 // bytes of the log that an error quotes
 )
@@ -38,12 +38,12 @@ type ServerSpec struct {
 	// Dir is an absolute path, created if missing. It holds the server's zoo.cfg, data and log; data that is
 	// there already is used.
 	Dir string
-	// Config has further lines of zoo.cfg, "key=value". They replace the generated lines with the same key:
-	// tickTime, dataDir, clientPort, clientPortAddress, 4lw.commands.whitelist (all words).
+	// Config has extra "key=value" lines for zoo.cfg. They replace the generated lines with the same key: tickTime,
+	// dataDir, clientPort, clientPortAddress and 4lw.commands.whitelist.
 	Config []string
 	// Binary is the path of the troupe binary or, for Apache, of the java executable, which defaults to "java".
 	Binary string
-	// Args are further arguments: of "troupe server", or of the JVM.
+	// Args are extra command-line arguments for "troupe server", or for the JVM.
 	Args []string
 	// Env is added to this process's environment, "NAME=value".
 	Env []string
@@ -170,7 +170,8 @@ func (s *Server) current() *subprocess.Child {
 	return s.child
 }
 
-// StartWithoutWaiting starts a stopped server again, and waits for nothing. It is for a start that may fail.
+// StartWithoutWaiting starts a stopped server again, and does not wait for it to serve. Use it for a start that is
+// expected to fail.
 func (s *Server) StartWithoutWaiting() error {
 	child, err := spawnServer(s.spec, s.LogPath)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// waitTimeout limits every wait in these tests.
+// waitTimeout is the timeout of every wait in these tests.
 const waitTimeout = time.Minute
 
 // TestMain also runs this test binary as a fake server, and as a parent that is killed.
@@ -131,7 +131,7 @@ func TestServer_KeepsAddressAcrossKillAndRestart(t *testing.T) {
 		t.Fatalf("after a kill: running = %t, exit code = %d; want false, -1", s.Running(), s.ExitCode())
 	}
 	if err := s.Kill(); err != nil {
-		t.Fatalf("a second kill: %v", err)
+		t.Fatalf("second Kill() = %v, want nil", err)
 	}
 	if err := s.Restart(t.Context()); err != nil {
 		t.Fatal(err)
@@ -166,7 +166,7 @@ func TestStart_ReportsExitStatusAndLog(t *testing.T) {
 	spec.Env = []string{"FAKE=exit"}
 	_, err := Start(t.Context(), spec)
 	if err == nil || !strings.Contains(err.Error(), "status 3") || !strings.Contains(err.Error(), "cannot start") {
-		t.Fatalf("error %v does not have the exit status and the log", err)
+		t.Fatalf("Start() = %v, want an error with the exit status and the log", err)
 	}
 }
 

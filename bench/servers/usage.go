@@ -17,7 +17,7 @@ type Usage struct {
 	MemoryBytes int64 `json:"memory"` // resident memory, in bytes
 	OpenFiles   int64 `json:"files"`  // open file descriptors
 	Threads     int64 `json:"tasks"`  // goroutines, or threads of the JVM
-	DiskBytes   int64 `json:"disk"`   // bytes of the files in its data directory
+	DiskBytes   int64 `json:"disk"`   // total size of the files in the server's data directory
 }
 
 var goroutinesLine = regexp.MustCompile(`(?m)^zk_goroutines\t(\d+)$`)

@@ -39,7 +39,8 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	return err
 }
 
-// pivot writes a table with a line for each ensemble size and a column for each share of reads, as in the paper.
+// pivot writes a table with a row for each ensemble size and a column for each read percentage, like table 1 of the
+// ZooKeeper paper.
 func (r *Report) pivot(b *report.Markdown, what string, cell func(*SizeResult, int) string) {
 	columns := []string{what}
 	for _, percent := range r.ReadPercents() {

@@ -9,19 +9,19 @@ import (
 	"troupe/bench/load"
 )
 
-// Options configure a sweep.
+// Options configure a sweep: a throughput benchmark that is repeated for several ensemble sizes and read percentages.
 type Options struct {
 	// EnsembleSizes are the ensemble sizes; 1 is standalone.
 	EnsembleSizes []int
-	// ReadPercents are the shares of reads, in percent.
+	// ReadPercents are the percentages of reads in the measured workloads.
 	ReadPercents []int
 	// Load has the options of each run, with exactly one concurrency level. Run overrides its Servers, Workloads and
 	// Znodes.
 	Load load.Options
 }
 
-// Defaults are the options that the published tables are measured with. There are 21 sessions, because
-// 1, 3 and 7 servers can share these evenly, and 5 servers nearly so.
+// Defaults returns the options with which the published results are measured. There are 21 sessions, because these
+// divide evenly among 1, 3 and 7 servers, and nearly so among 5.
 func Defaults() Options {
 	o := Options{EnsembleSizes: []int{1, 3, 5, 7}, ReadPercents: []int{0, 25, 50, 75, 90, 100}, Load: load.Defaults()}
 	o.Load.Targets = []string{load.Troupe, load.Apache}

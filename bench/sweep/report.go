@@ -9,21 +9,21 @@ import (
 	"troupe/bench/report"
 )
 
-// Report is the results of one sweep.
+// Report holds the results of a benchmark sweep over ensemble sizes and read percentages.
 type Report struct {
 	report.Header
-	Settings load.Settings    `json:"settings"` // the same for all sizes, so Servers is 0
+	Settings load.Settings    `json:"settings"` // the settings common to all ensemble sizes; its field Servers is 0
 	Shape    load.Concurrency `json:"shape"`
-	Sizes    []SizeResult     `json:"sizes"` // by number of servers
+	Sizes    []SizeResult     `json:"sizes"` // one result for each ensemble size
 }
 
 // SizeResult holds the runs for one ensemble size.
 type SizeResult struct {
 	Servers int        `json:"servers"`
-	Rows    []load.Row `json:"rows"` // one for each share of reads, lowest first
+	Rows    []load.Row `json:"rows"` // one row for each read percentage, lowest first
 }
 
-// add adds the results of one size.
+// add adds the results for one ensemble size.
 func (r *Report) add(servers int, found *load.Report) {
 	if len(r.Sizes) == 0 {
 		r.Machine, r.Settings, r.Shape = found.Machine, found.Settings, found.Rows[0].Concurrency
@@ -32,7 +32,7 @@ func (r *Report) add(servers int, found *load.Report) {
 	r.Sizes = append(r.Sizes, SizeResult{servers, found.Rows})
 }
 
-// Targets are all targets of the sweep, including those that only some sizes have.
+// Targets returns the names of all benchmarked servers, including those that were measured only at some ensemble sizes.
 func (r *Report) Targets() (names []string) {
 	for _, s := range r.Sizes {
 		for _, row := range s.Rows {

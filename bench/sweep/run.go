@@ -12,8 +12,8 @@ import (
 	"troupe/bench/report"
 )
 
-// Run measures all ensemble sizes. When it returns, all servers that it has started have ended, and
-// their files are removed. After an error those of the last size stay.
+// Run measures all ensemble sizes. When it returns, all servers that it started have exited, and their files are
+// removed. After an error, the files of the failed ensemble size are kept.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Load.ExternalServers != "" {
 		o.EnsembleSizes = []int{o.connected()}
@@ -35,7 +35,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// measure measures one ensemble size.
+// measure runs the load benchmark for one ensemble size, and adds its results to the report.
 func (r *Report) measure(ctx context.Context, servers int, l load.Options) error {
 	if err := os.MkdirAll(l.Dir, 0o755); err != nil {
 		return err

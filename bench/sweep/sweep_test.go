@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 
-// brief is the options of a short sweep over two sizes and two shares of reads.
+// brief returns the options of a short sweep over two ensemble sizes and two read percentages.
 func brief(t *testing.T) Options {
 	o := Defaults()
 	o.EnsembleSizes, o.ReadPercents = []int{3, 1}, []int{100, 0}
@@ -50,7 +50,7 @@ func TestRun_MeasuresEveryEnsembleSize(t *testing.T) {
 		}
 	}
 	if left, err := os.ReadDir(o.Load.Dir); err != nil || len(left) > 0 {
-		t.Errorf("files are left: %v, %v", left, err)
+		t.Errorf("the directory still has %v (error %v), want it empty", left, err)
 	}
 	checkJSON(t, report)
 }
@@ -93,14 +93,14 @@ func checkJSON(t *testing.T, found *Report) {
 		t.Fatal(err)
 	}
 	if !found.StartTime.Equal(again.StartTime) {
-		t.Errorf("Began is %v, but %v after a JSON round trip", found.StartTime, again.StartTime)
+		t.Errorf("StartTime is %v, but %v after a JSON round trip", found.StartTime, again.StartTime)
 	}
-	again.StartTime = found.StartTime // JSON leaves out the monotonic clock
+	again.StartTime = found.StartTime // copied, because the monotonic clock reading does not survive JSON
 	if !reflect.DeepEqual(found, again) {
-		t.Errorf("read  %+v\nwrote %+v", again, found)
+		t.Errorf("JSON round trip:\ngot  %+v\nwant %+v", again, found)
 	}
 	if r, err := ReadJSON(strings.NewReader("{}")); err == nil {
-		t.Errorf("a file without results was read as %+v", r)
+		t.Errorf("a file without results was read as %+v, want an error", r)
 	}
 }
 
@@ -155,6 +155,6 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 		}
 	}
 	if strings.Contains(b.String(), "7 servers, apache") {
-		t.Error("a loss is shown for a target that was not measured")
+		t.Error("a throughput drop is shown for a target that was not measured")
 	}
 }

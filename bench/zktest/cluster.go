@@ -19,7 +19,7 @@ type Cluster struct {
 
 	t       TB
 	network network
-	ahead   atomic.Int64 // sum of all calls of Advance, in nanoseconds
+	ahead   atomic.Int64 // how far Advance has moved the clock in total, in nanoseconds
 }
 
 // startCluster starts n servers that are stopped when the test ends.

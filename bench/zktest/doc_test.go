@@ -32,12 +32,13 @@ func TestDoc_EveryExampleLineAppearsInATest(t *testing.T) {
 		}
 	}
 	if found < 5 {
-		t.Errorf("%d lines of code found", found)
+		t.Errorf("found %d lines of code in the documentation, want at least 5", found)
 	}
 }
 
-// TestImport_WorksFromAnotherModule: a module that has Troupe by a replace line can import the package. In the long form its test also runs:
-// that compiles all of Troupe again, since a replaced module has a version, which -trimpath writes into object files.
+// TestImport_WorksFromAnotherModule: another module can import this package through a replace directive. With
+// TROUPE_LONG, that module's test is also run. It is slow, because all of Troupe is compiled again under the replaced
+// module's version.
 func TestImport_WorksFromAnotherModule(t *testing.T) {
 	t.Parallel()
 	troupe, err := filepath.Abs("../..")

@@ -65,7 +65,7 @@ func TestServer_EndSessionDeletesEphemerals(t *testing.T) {
 
 	server.EndSession(worker.SessionID())
 	if exists(t, watcher, "/worker") {
-		t.Error("the worker's node is still there")
+		t.Error("/worker exists after EndSession, want it deleted")
 	}
 }
 
@@ -82,7 +82,7 @@ func TestServer_AdvanceMovesClockForwardAnHour(t *testing.T) {
 	server.Advance(time.Hour)
 	conn := connect(t, 10*time.Second, server.Addr())
 	if exists(t, conn, "/lazy") || exists(t, conn, "/token") {
-		t.Error("an hour has not passed")
+		t.Error("/lazy or /token exists after Advance, want both expired")
 	}
 }
 
@@ -108,6 +108,6 @@ func TestEnsemble_ClientSurvivesLeaderKill(t *testing.T) {
 
 	own := connect(t, 10*time.Second, leader.Addr())
 	if data, _, err := own.Get("/job"); err != nil || string(data) != "half done" {
-		t.Errorf("the server that was killed has %q, %v", data, err)
+		t.Errorf("the restored server has %q, %v; want \"half done\"", data, err)
 	}
 }

@@ -27,7 +27,7 @@ func Config(lines ...string) Option {
 // Log sends the servers' logs to w, such as the test's Output.
 func Log(w io.Writer) Option { return func(s *settings) { s.log = w } }
 
-// directory is the dataDir of all servers. It exists only in their memory.
+// directory is the dataDir of all servers. It exists only on their in-memory disks.
 const directory = "/zktest keeps data in memory"
 
 // base is the default configuration: clients get the session timeout that they request, followers have generous
@@ -36,7 +36,7 @@ var base = []string{"tickTime=200", "initLimit=100", "syncLimit=50", "minSession
 	"maxClientCnxns=0", "4lw.commands.whitelist=*", "znode.container.checkIntervalMs=1000", "clientPortAddress=127.0.0.1",
 	"dataDir=" + directory}
 
-// config returns a server's configuration: the test's lines, and those of base that they do not override.
+// config returns a server's configuration: the test's own zoo.cfg lines, and the defaults that they do not override.
 func (s *settings) config(t TB, clientPort int) config.Config {
 	t.Helper()
 	lines := slices.Clone(s.lines)

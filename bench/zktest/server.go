@@ -74,7 +74,7 @@ func (s *Server) stop() error {
 // Addr is the address for clients, "host:port". It never changes.
 func (s *Server) Addr() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port())) }
 
-// Port is the port of Addr.
+// Port returns the server's client port.
 func (s *Server) Port() int { return s.config.ClientPort }
 
 // Kill stops the server as kill -9 does. Its acknowledged writes survive until Restore.

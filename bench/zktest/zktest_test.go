@@ -78,7 +78,7 @@ func TestCleanup_LeaksNoGoroutinePortOrFile(t *testing.T) {
 		l.Close()
 	}
 	if names, err := os.ReadDir("."); err != nil || strings.Contains(fmt.Sprint(names), "troupe") {
-		t.Errorf("files are left: %v, %v", names, err)
+		t.Errorf("the working directory has %v (error %v), want no server files", names, err)
 	}
 }
 
@@ -94,11 +94,11 @@ func TestServer_KillAndRestoreKeepDataAndSessions(t *testing.T) {
 		c.Close()
 		t.Error("a killed server accepts connections")
 	}
-	server.Kill() // killing a killed server does nothing
+	server.Kill() // a second Kill must have no effect
 	server.Restore()
 	wait.Until(t, "the client is back", func() bool { there, _, err := conn.Exists("/a"); return err == nil && there })
 	if conn.SessionID() != session {
-		t.Errorf("session %x goes on as %x", session, conn.SessionID())
+		t.Errorf("session %x was replaced by %x, want it resumed", session, conn.SessionID())
 	}
 }
 
@@ -146,7 +146,8 @@ func outlivesPause(t *testing.T, timeout time.Duration) error {
 	return err
 }
 
-// TestCluster_PartitionedServerRejectsWritesAndCatchesUp also checks that the majority keeps serving.
+// TestCluster_PartitionedServerRejectsWritesAndCatchesUp partitions the leader. The majority must keep serving, and the
+// partitioned server must reject writes until it is restored.
 func TestCluster_PartitionedServerRejectsWritesAndCatchesUp(t *testing.T) {
 	t.Parallel()
 	ensemble := zktest.Ensemble(t, 3)
@@ -154,7 +155,7 @@ func TestCluster_PartitionedServerRejectsWritesAndCatchesUp(t *testing.T) {
 	old.CutOff()
 	leader := ensemble.Leader()
 	if leader == old {
-		t.Fatal("the server that is cut off still leads")
+		t.Fatal("the partitioned server is still the leader")
 	}
 	create(t, connect(t, 10*time.Second, leader.Addr()), "/a", 0)
 	alone, _, err := zk.Connect([]string{old.Addr()}, time.Second, zk.WithLogger(silent{}))
@@ -170,7 +171,7 @@ func TestCluster_PartitionedServerRejectsWritesAndCatchesUp(t *testing.T) {
 	select {
 	case err := <-wrote:
 		if err == nil {
-			t.Error("a server that is cut off has taken a write")
+			t.Error("a partitioned server has accepted a write")
 		}
 	case <-time.After(300 * time.Millisecond):
 	}
@@ -180,10 +181,10 @@ func TestCluster_PartitionedServerRejectsWritesAndCatchesUp(t *testing.T) {
 		t.Error("the restored server lacks a write of the others")
 	}
 	if at := ensemble.ServerOf(conn.SessionID()); at != old {
-		t.Errorf("the client is connected to %v", at)
+		t.Errorf("the client is connected to %v, want the former leader", at)
 	}
 	if at := ensemble.ServerOf(1); at != nil {
-		t.Errorf("a session that does not exist is connected to %v", at.Addr())
+		t.Errorf("ServerOf(unknown session) = %v, want nil", at.Addr())
 	}
 }
 
@@ -205,7 +206,8 @@ func TestCluster_PausedLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-// TestCluster_AdvanceExpiresOnlyWhatIsDue: sessions and nodes whose time is not over stay, and several steps add up.
+// TestCluster_AdvanceExpiresOnlyWhatIsDue: sessions and TTL znodes survive until their timeout has been reached, and
+// successive calls of Advance add up.
 func TestCluster_AdvanceExpiresOnlyWhatIsDue(t *testing.T) {
 	t.Parallel()
 	ensemble := zktest.Ensemble(t, 3)

@@ -93,7 +93,7 @@ func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 			tried := uint64(0)
 			for seed := uint64(0); tried < want; seed++ {
 				if seed > 400*want {
-					t.Fatalf("only %d of %d rounds have a place for the error", tried, seed)
+					t.Fatalf("the error could be injected into only %d of %d rounds, want more", tried, seed)
 				}
 				w := simulate(seed)
 				if !falsify(w, rand.New(rand.NewPCG(seed, 8))) {
@@ -101,7 +101,7 @@ func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 				}
 				tried++
 				if v := w.round.Check(); len(v.Violations) == 0 {
-					t.Errorf("seed %d: not found", seed)
+					t.Errorf("seed %d: Check found no violation, want it to detect the injected error", seed)
 				}
 			}
 		})

@@ -149,7 +149,7 @@ func TestCheck_AcceptsCorrectRounds(t *testing.T) {
 		w := simulate(seed)
 		v := w.round.Check()
 		if len(v.Violations) > 0 {
-			t.Fatalf("seed %d: %s", seed, strings.Join(v.Violations, "\n"))
+			t.Fatalf("seed %d: got violations, want none: %s", seed, strings.Join(v.Violations, "\n"))
 		}
 		for i, s := range v.States {
 			if !reflect.DeepEqual(s.nodes, w.truth[i].nodes) {
@@ -159,6 +159,6 @@ func TestCheck_AcceptsCorrectRounds(t *testing.T) {
 		carriedOut += v.AppliedUnanswered
 	}
 	if carriedOut < 100 {
-		t.Errorf("only %d unknown requests were found to have been carried out", carriedOut)
+		t.Errorf("%d unanswered requests were found to be applied, want at least 100", carriedOut)
 	}
 }

@@ -37,7 +37,7 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 	h := History{began: time.Now()}
 	if ops, all := h.Since(0); len(ops) != 0 || all != 0 {
-		t.Errorf("an empty history returned %d of %d operations", len(ops), all)
+		t.Errorf("an empty history returned %d of %d operations, want none", len(ops), all)
 	}
 	var times []time.Duration
 	for range 5*partSize + 7 {

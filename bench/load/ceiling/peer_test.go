@@ -50,7 +50,7 @@ func TestJournal_IsReplicatedToAMajority(t *testing.T) {
 		}
 		want = append(want, entry...)
 		if n := holders(t, dirs, want); n < 2 {
-			t.Fatalf("entry %d is at %d of 3 servers", i, n)
+			t.Fatalf("entry %d is on %d of 3 servers, want a majority", i, n)
 		}
 	}
 	deadline := time.Now().Add(time.Minute)
@@ -126,7 +126,7 @@ func TestServer_AcknowledgesWritesOnceReplicated(t *testing.T) {
 	}
 	select {
 	case err := <-answered:
-		t.Fatalf("answered without a majority: %v", err)
+		t.Fatalf("the write was answered (%v), want it to wait for a majority", err)
 	default:
 	}
 	if _, err := socket.Write(binary.BigEndian.AppendUint64(nil, 1)); err != nil {
@@ -138,6 +138,6 @@ func TestServer_AcknowledgesWritesOnceReplicated(t *testing.T) {
 			t.Fatal(err)
 		}
 	case <-time.After(time.Minute):
-		t.Fatal("a write that a majority has was not answered")
+		t.Fatal("the write was not answered, although a majority has synced it")
 	}
 }

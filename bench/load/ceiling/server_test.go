@@ -69,7 +69,7 @@ func TestServer_RepliesAreAsLargeAsARealServers(t *testing.T) {
 	for range 2 { // the journal has two frames: the create and the setData
 		n := 4 + int(binary.BigEndian.Uint32(left))
 		if n < 1000 {
-			t.Fatalf("a frame of %d bytes in the journal", n)
+			t.Fatalf("the journal has a frame of %d bytes, want at least 1000", n)
 		}
 		left = left[n:]
 	}
@@ -131,7 +131,7 @@ func content(t *testing.T, dir string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, journalName))
 	if err != nil || len(b) != journalSize {
-		t.Fatalf("a journal of %d bytes, %v", len(b), err)
+		t.Fatalf("the journal has %d bytes (error %v), want journalSize", len(b), err)
 	}
 	return b
 }
@@ -162,7 +162,7 @@ func TestServer_PipelinedRepliesComeInOrder(t *testing.T) {
 	select {
 	case <-done:
 	case <-time.After(time.Minute):
-		t.Fatal("not all were answered")
+		t.Fatal("timed out waiting for the replies to all pipelined requests")
 	}
 }
 
@@ -186,11 +186,11 @@ func TestJournal_ContainsEveryCommittedWrite(t *testing.T) {
 	}
 	all.Wait()
 	if got := bytes.TrimRight(content(t, dir), "\x00"); !bytes.Equal(got, bytes.Repeat([]byte("12345"), writers*each)) {
-		t.Fatalf("%d bytes, which end in %q", len(got), got[max(0, len(got)-20):])
+		t.Fatalf("the journal has %d bytes that end in %q, want all committed writes", len(got), got[max(0, len(got)-20):])
 	}
 	j.end = journalSize - 3
 	if err := j.commit([]byte("again")); err != nil || !bytes.HasPrefix(content(t, dir), []byte("again12345")) {
-		t.Fatalf("a write to a full journal is not at its front: %v", err)
+		t.Fatalf("a write to a full journal did not wrap around to its start (error %v)", err)
 	}
 	if err := j.file.Close(); err != nil {
 		t.Fatal(err)

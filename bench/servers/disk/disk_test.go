@@ -84,7 +84,7 @@ func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
 			}
 		}
 		if got := contents(r.ImageAfterPowerLoss(0, LoseNothing)); got != "old=was" {
-			t.Errorf("%s; before the first step: %q", script, got)
+			t.Errorf("%s: the image before the first step is %q, want old=was", script, got)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 			case bytes.Count(data[from:to], []byte{0}) == to-from:
 				shape += "0"
 			default:
-				t.Fatalf("seed %d: a part of a sector: %q", seed, data[from:to])
+				t.Fatalf("seed %d: a sector is partly written: %q, want all of it or nothing", seed, data[from:to])
 			}
 		}
 		seen[shape] = true
@@ -142,7 +142,7 @@ func TestUnmount_FailsProcessesThatStillUseTheDisk(t *testing.T) {
 	require.NoError(t, errors.Join(err, unread, unmounted))
 	<-child.Exited()
 	if _, err := os.Stat(filepath.Join(dir, "f")); err == nil || bytes.Contains(mounts, []byte(dir)) {
-		t.Errorf("the disk shows outside its namespace:\n%s", mounts)
+		t.Errorf("the mount is visible outside its namespace:\n%s", mounts)
 	}
 }
 

@@ -58,7 +58,7 @@ func newLAN(t *testing.T, hosts int) *LAN {
 				t.Error(err)
 			}
 		case <-time.After(long):
-			t.Error("the network does not close")
+			t.Error("timed out waiting for LAN.Close")
 		}
 	})
 	return l
@@ -144,7 +144,7 @@ func TestLAN_PartitionDropsPackets(t *testing.T) {
 			t.Fatalf("echo with path %v cut: %v, want a timeout", cut, err)
 		}
 		if err := errors.Join(servertest.Echo(mine, "works", long), servertest.Echo(third, "works", long)); err != nil {
-			t.Fatalf("%v is cut: %v", cut, err)
+			t.Fatalf("with only %v partitioned, the other paths fail: %v", cut, err)
 		}
 		l.Heal()
 		if err := servertest.ExpectEcho(other, "lost", long); err != nil {
@@ -187,7 +187,7 @@ func TestLAN_HealDeliversDelayedPackets(t *testing.T) {
 		time.Sleep(time.Millisecond) // pause between writes, so that they go out as separate packets
 	}
 	if err := servertest.ExpectEcho(c, "0", soon); err == nil {
-		t.Fatal("the data is not delayed")
+		t.Fatal("the data arrived at once, want a delay")
 	}
 	l.Heal()
 	if err := servertest.ExpectEcho(c, "0 1 2 3 4 5 6 7 8 9 ", long); err != nil {
@@ -202,7 +202,7 @@ func TestLAN_CloseDoesNotWaitForDelayedPackets(t *testing.T) {
 	c := dial(t, l, 0, echo(t, l, 1))
 	l.SetQuality(1, 0, LinkQuality{Delay: time.Hour})
 	if err := servertest.Echo(c, "delayed", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("the data is not delayed: %v", err)
+		t.Fatalf("echo over a delayed link = %v, want a timeout", err)
 	}
 }
 

@@ -64,11 +64,11 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	for _, g := range []*gate{forward, back} {
 		g.set(false)
 		if err := servertest.Echo(c, "two", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("through a closed gate: %v", err)
+			t.Fatalf("echo during a partition = %v, want a timeout", err)
 		}
 		late := dial()
 		if err := servertest.Echo(late, "new", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("a new connection through a closed gate: %v", err)
+			t.Fatalf("echo on a new connection during a partition = %v, want a timeout", err)
 		}
 		g.set(true)
 		if err := errors.Join(servertest.ExpectEcho(c, "two", long), servertest.ExpectEcho(late, "new", long)); err != nil {
@@ -80,11 +80,11 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := servertest.ExpectEcho(c, "x", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("the end of a connection through a closed gate: %v", err)
+		t.Fatalf("read after a close during a partition = %v, want a timeout", err)
 	}
 	forward.set(true)
 	if err := servertest.ExpectEcho(c, "x", long); !errors.Is(err, io.EOF) {
-		t.Fatalf("the end of a connection: %v", err)
+		t.Fatalf("read after the partition has healed = %v, want EOF", err)
 	}
 	forward.set(false)
 	held := dial()
@@ -137,7 +137,7 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 		}
 	}
 	if s := e.SpecOf(1); s.ClassPath != spec.ClassPath {
-		t.Errorf("the class path is %q", s.ClassPath)
+		t.Errorf("ClassPath = %q, want that of the ensemble's spec", s.ClassPath)
 	}
 	if id, err := os.ReadFile(filepath.Join(e.Dir(1), "data", "myid")); err != nil || string(id) != "2\n" {
 		t.Errorf("myid = %q, %v; want 2", id, err)

@@ -57,7 +57,7 @@ func (s *Server) Proxy(t testing.TB) *Proxy {
 				w.Header()[name] = values
 			}
 			w.WriteHeader(answer.Code)
-			_, _ = w.Write(answer.Body.Next(answer.Body.Len() / 2)) // the connection is cut anyway
+			_, _ = w.Write(answer.Body.Next(answer.Body.Len() / 2)) // ignore the error: the proxy is about to abort this response
 			_ = http.NewResponseController(w).Flush()
 		}
 		panic(http.ErrAbortHandler)

@@ -41,7 +41,7 @@ type Server struct {
 	Client *minio.Client
 }
 
-// Start starts a server that ends with the test. It is for long tests.
+// Start starts an S3 server that is stopped when the test ends. It is meant for tests that run only with TROUPE_LONG.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	servertest.SkipUnlessLong(t)

@@ -45,7 +45,7 @@ func CuratorClassPath(t testing.TB) string {
 	return found
 }
 
-// Both class paths are resolved once per test binary.
+// The class paths of ZooKeeper and of Curator are resolved once per test binary.
 var (
 	apache = sync.OnceValues(func() (string, error) {
 		return fromMaven(context.Background(), shared.dir, "zookeeper-"+ApacheVersion, zookeeper)

@@ -65,7 +65,7 @@ func first(dir string, build func(ctx context.Context, dir string) (string, erro
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", err
 	}
-	made, err = build(context.Background(), dir) // not the test's context: other tests wait for this build too
+	made, err = build(context.Background(), dir) // use a background context, because other tests wait for this build too
 	if err == nil {
 		_, err = list.WriteString(made)
 	}

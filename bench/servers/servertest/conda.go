@@ -22,7 +22,8 @@ func FromCondaForge(pkg, version, program string) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	// The tests of several packages may install at the same time, so each has its own prefix.
+	// Install into a directory unique to this process, since the tests of several packages may install at the same
+	// time.
 	prefix := fmt.Sprintf("%s-%d", cached, os.Getpid())
 	defer os.RemoveAll(prefix)
 	install := exec.CommandContext(ctx, "micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", pkg+"="+version)

@@ -112,7 +112,7 @@ func (p *program) answer() (string, error) {
 	p.t.Helper()
 	require.NoError(p.t, p.out.SetReadDeadline(time.Now().Add(waitTimeout)))
 	if !p.answers.Scan() {
-		p.t.Fatalf("no answer: %v", p.answers.Err())
+		p.t.Fatalf("the client process did not answer: %v", p.answers.Err())
 	}
 	var a struct{ Result, Error string }
 	require.NoError(p.t, json.Unmarshal(p.answers.Bytes(), &a))
@@ -122,8 +122,8 @@ func (p *program) answer() (string, error) {
 	return a.Result, nil
 }
 
-// play runs SQL statements, one per line. The expected result follows " => ", with spaces for tabs and newlines. A
-// result after " ~> " is polled for, since ClickHouse learns of the change through a watch.
+// play runs SQL statements, one per line. A statement's expected result follows " => ", with spaces in place of tabs
+// and newlines. A result after " ~> " is polled for, since ClickHouse learns of the change through a watch.
 func (p *program) play(script string) {
 	p.t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(script)) {

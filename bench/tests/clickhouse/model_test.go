@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// node is a znode of the model. Its field may holds the client's permissions on the znode.
+// node is a znode in the reference model, with the permissions that the client has on it.
 type node struct {
 	data      string
 	version   int32
@@ -66,7 +66,7 @@ func (m *model) fits(p string, version int32) bool {
 	return version == -1 || version == m.nodes[p].version
 }
 
-// request carries out a whole request.
+// request applies a client request, which may be a multi, to the model.
 func (m *model) request(req wire.Request) (wire.ErrorCode, wire.Body) {
 	m.used = len(m.nodes)
 	r := &wire.MultiReply{}
@@ -97,7 +97,7 @@ func (m *model) request(req wire.Request) (wire.ErrorCode, wire.Body) {
 	return wire.OK, r
 }
 
-// do carries out one operation.
+// do applies a single operation to the model.
 func (m *model) do(req wire.Request) (wire.ErrorCode, wire.Body) {
 	p := wire.PathOf(req)
 	readable := m.need(p, wire.PermRead)

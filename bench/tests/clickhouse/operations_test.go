@@ -35,7 +35,7 @@ func (k keeper) awaitOutput(t *testing.T, want string, args ...string) {
 	t.Helper()
 	wait.Succeeds(t, fmt.Sprint("the output of ", args), func() error {
 		if out := k.troupe(t, args...); !strings.Contains(out, want) {
-			time.Sleep(100 * time.Millisecond) // each attempt starts a process
+			time.Sleep(100 * time.Millisecond) // poll slowly, because each attempt starts a process
 			return fmt.Errorf("got %q, want %q", out, want)
 		}
 		return nil
@@ -67,7 +67,7 @@ func TestCommands_ReportSettingsByKeeperKeyNames(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(3)
 	require.NoError(t, err)
-	keepWaiting := strings.NewReplacer("<troupe>", "<troupe><initLimit>1000</initLimit>") // for the third server
+	keepWaiting := strings.NewReplacer("<troupe>", "<troupe><initLimit>1000</initLimit>") // a long initLimit keeps the two servers waiting for the third
 	k := startEditedKeeper(t, 1, raft, "", keepWaiting)
 	startEditedKeeper(t, 2, raft, "", keepWaiting)
 	for _, command := range [][]string{{"status"}, {"status", "--json"}, {"ensemble", "health"}} {
@@ -82,7 +82,7 @@ func TestPriorityZero_LeaderTransfersLeadership(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(2)
 	require.NoError(t, err)
-	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>") // of two empty servers, the higher id is elected
+	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>") // server 2 gets priority 0; it would otherwise win the election by its higher id
 	first, second := startEditedKeeper(t, 1, raft, "", edit), startEditedKeeper(t, 2, raft, "", edit)
 	first.awaitOutput(t, "Mode: leader", "status")
 	second.awaitOutput(t, `"mode":"follower"`, "status", "--json")
@@ -95,10 +95,10 @@ func TestMetrics_CountFailedSnapshots(t *testing.T) {
 	add(t, asClickHouse(t, k.addr), "/written", wire.ModePersistent)
 	const metric = "\nClickHouseProfileEvents_KeeperSnapshotCreationsFailed "
 	wait.Succeeds(t, "HTTP is served", func() error { return has(k.http, "/metrics", metric+"0") })
-	for number := range 20 { // directories take the names of LevelDB's next tables
+	for number := range 20 { // make the snapshot fail: put directories where LevelDB will create its next tables
 		require.NoError(t, os.Mkdir(filepath.Join(filepath.Dir(k.file), "snapshots", "troupe", "state", fmt.Sprintf("%06d.ldb", number)), 0o700))
 	}
-	_, _ = probe.FourLetterWord(wait.Context(t), k.addr, "csnp") // the failure may close the connection
+	_, _ = probe.FourLetterWord(wait.Context(t), k.addr, "csnp") // the failing snapshot may close the connection, so the error is ignored
 	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
 }
 
@@ -118,7 +118,7 @@ func TestRunbook_EnsembleGrowsIfNewServersConfigsListEachOther(t *testing.T) {
 		wait.Succeeds(t, "the server is added", func() error {
 			_, err := keeperReconfig(first.addr, fmt.Sprintf("server.%d=127.0.0.1:%d;participant;1", i+2, raft[i+1]), "")
 			if err != nil {
-				time.Sleep(100 * time.Millisecond) // each attempt is a write
+				time.Sleep(100 * time.Millisecond) // retry slowly, because each attempt is a write
 			}
 			return err
 		})

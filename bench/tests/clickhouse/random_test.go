@@ -51,7 +51,7 @@ func (c chooser) write(standalone bool) wire.Request {
 		return &wire.TryRemove{Path: p, Version: c.version()}
 	case 5:
 		q := &wire.RemoveRecursive{Path: p, Limit: 100}
-		if standalone && !c.m.forbids(append(c.m.below(p, true), p)) { // if a request has two errors, it is unspecified which is reported
+		if standalone && !c.m.forbids(append(c.m.below(p, true), p)) { // only if the ACLs allow the delete: with two possible errors, it is unspecified which is reported
 			q.Limit = uint32(c.IntN(6))
 		}
 		return q
@@ -67,7 +67,7 @@ func (c chooser) write(standalone bool) wire.Request {
 	return q
 }
 
-// any64 matches any value in a Stat.
+// any64 is the wildcard value in the Stat of a checkStat request.
 var any64 = int64(-1)
 
 func (c chooser) read() wire.Request {
@@ -124,7 +124,7 @@ func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 	}
 	for i := range requests {
 		req, by := choose.request(), c
-		if i%50 == 49 { // otherwise the tree fills up with znodes that the client may not delete
+		if i%50 == 49 { // clean up periodically, or the tree fills up with znodes that the client may not delete
 			req, by = &wire.RemoveRecursive{Path: top + "/" + string(rune('a'+i/50%2)), Limit: 100}, admin
 			for p, n := range m.nodes {
 				if strings.HasPrefix(p, wire.PathOf(req)) {
@@ -142,7 +142,7 @@ func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 	}
 	for _, code := range []wire.ErrorCode{wire.NoAuth, wire.NoNode, wire.NotEmpty, wire.BadVersion, wire.NodeExists, wire.BadArguments, wire.NoChildrenForEphemerals} {
 		if codes[code.Error()] == 0 {
-			t.Errorf("no request has met %v", code)
+			t.Errorf("no request failed with %v, want every error code covered", code)
 		}
 	}
 	require.NoError(t, s.Stop(wait.Context(t)))

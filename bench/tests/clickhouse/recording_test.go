@@ -22,8 +22,8 @@ import (
 
 var record = flag.Bool("record", false, "record the engine's session again")
 
-// recording is a file with the frames of one ClickHouse session that ran the SQL in the constant everything: each
-// request, and the reply that ClickHouse accepted. The handshake comes first. Pings and watch events are left out.
+// recording is the file with the frames of a real ClickHouse session that ran all test statements: each request, and
+// the reply that ClickHouse accepted. The handshake comes first. Pings and watch events are left out.
 const recording = "testdata/session.gz"
 
 // exchange is a request and its reply, as frames without their lengths.

@@ -200,7 +200,7 @@ func TestClickHouse_ConnectsByLocalhostAndReportsOutOfMemory(t *testing.T) {
 		}
 		return nil
 	})
-	e := startEngine(t, full.addr) // ClickHouse cannot register its session
+	e := startEngine(t, full.addr) // ClickHouse fails to start, because the full server refuses its session znode
 	select {
 	case <-e.child.Exited():
 	case <-wait.Context(t).Done():

@@ -20,7 +20,7 @@ const waitTimeout = 2 * time.Minute
 const flagsPath = "/keeper/feature_flags"
 
 func TestMain(m *testing.M) {
-	servertest.SetParallelism(4) // clients wait more than they work
+	servertest.SetParallelism(4) // the tests mostly wait, so several can run at once
 	os.Exit(servertest.Run(m))
 }
 

@@ -14,7 +14,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// ten is a list of statements that takes about 4,900 requests on a plain ZooKeeper.
+// ten is a list of SQL statements that take about 4,900 requests on a plain ZooKeeper.
 const ten = `
 create database d engine=Atomic
 create table d.k (k UInt64, v String) engine=KeeperMap('/k') primary key k
@@ -63,7 +63,7 @@ insert into d.m values (2)
 rollback
 select * from d.m ~> 1`
 
-// stored checks that a server's tree has the znodes that the SQL in the constant everything leaves behind.
+// stored checks that a server has the znodes that ClickHouse leaves behind after running all test statements.
 func stored(t *testing.T, addr string) {
 	t.Helper()
 	c := connect(t, addr, nil)
@@ -73,10 +73,10 @@ func stored(t *testing.T, addr string) {
 		}
 	}
 	if data, _, err := c.Get(wait.Context(t), "/clickhouse/workloads", false); err != nil || !bytes.Contains(data, []byte("CREATE WORKLOAD")) {
-		t.Errorf("the workloads are %q, %v", data, err)
+		t.Errorf("/clickhouse/workloads = %q, %v; want a CREATE WORKLOAD statement", data, err)
 	}
 	if names, _, err := c.Children(wait.Context(t), "/clickhouse/transactions/log", false); err != nil || len(names) == 0 {
-		t.Errorf("the transactions are %q, %v", names, err)
+		t.Errorf("the transaction log has the children %q, %v; want at least one", names, err)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestClickHouse_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
 		acknowledged = append(acknowledged, row)
 		for i, n := range others {
 			if got, err := n.answer(); err != nil || got != row+" own=true keeper=false" {
-				t.Fatalf("client %d of ZooKeeper: %q, %v", i, got, err)
+				t.Fatalf("ZooKeeper client %d reports %q, %v; want the row, its own session, and no Keeper extensions", i, got, err)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"troupe/wire"
 )
 
-// TestTrace_RequestBecomesSpanOfClientTrace: a request within a trace of ClickHouse becomes a span of that trace. The engine begins no traces, so the test writes the context
-// as ClickHouse's source does.
+// TestTrace_RequestBecomesSpanOfClientTrace: a request that carries a ClickHouse trace context becomes a span of that
+// trace. The embedded engine starts no traces, so the test encodes the context itself, as ClickHouse's source does.
 func TestTrace_RequestBecomesSpanOfClientTrace(t *testing.T) {
 	sent := make(chan []byte, 100)
 	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -30,7 +30,7 @@ func TestTrace_RequestBecomesSpanOfClientTrace(t *testing.T) {
 		sent <- body
 	}))
 	t.Cleanup(endpoint.Close)
-	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "50") // milliseconds until spans are sent
+	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "50") // export spans after 50 ms
 	s := startStandalone(t, "traces.endpoint="+endpoint.URL)
 	c, err := net.Dial("tcp", s.Addr)
 	require.NoError(t, err)
@@ -50,7 +50,7 @@ func TestTrace_RequestBecomesSpanOfClientTrace(t *testing.T) {
 		case body := <-sent:
 			require.NoError(t, proto.Unmarshal(body, &export))
 		case <-ctx.Done():
-			t.Fatal("no span within the client's")
+			t.Fatal("timed out waiting for a span in the client's trace")
 		}
 		for _, span := range export.ResourceSpans[0].ScopeSpans[0].Spans {
 			if span.Name == "create" && bytes.Equal(span.TraceId, []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}) && bytes.Equal(span.ParentSpanId, []byte{0, 0, 0, 0, 0, 0, 1, 2}) {

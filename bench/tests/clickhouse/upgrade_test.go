@@ -37,7 +37,7 @@ func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 					wait.Succeeds(t, "there are no features yet", func() error { return missing(connect(t, s.Addr, nil).Exists(wait.Context(t), flagsPath, false)) })
 				}
 				if len(events) > 0 {
-					t.Fatalf("with %d new servers: %+v", i, <-events)
+					t.Fatalf("with only %d servers upgraded, got the event %+v; want none", i, <-events)
 				}
 				require.NoError(t, s.Kill())
 				s.SetBinary(next)
@@ -46,10 +46,10 @@ func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 			select {
 			case e := <-events:
 				if e.Type != wire.EventNodeCreated || e.Path != flagsPath {
-					t.Errorf("the watch tells %+v", e)
+					t.Errorf("got the event %+v, want NodeCreated for the feature flags", e)
 				}
 			case <-wait.Context(t).Done():
-				t.Fatal("the watch does not fire")
+				t.Fatal("the watch on the feature flags did not fire")
 			}
 			goesOn()
 			for _, s := range all.Servers {
@@ -59,7 +59,7 @@ func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 			_, _, err := c.Get(wait.Context(t), flagsPath, false)
 			require.NoError(t, err)
 			if got := answerOf(t, c, &wire.Multi{Ops: []wire.Request{&wire.RemoveRecursive{Path: "/old", Limit: 2}, &wire.CheckNotExists{Path: "/old/a", Version: -1}}}); strings.Contains(got, wire.OpError.String()) {
-				t.Errorf("Keeper's requests: %s", got)
+				t.Errorf("a multi of Keeper requests returned %s, want success", got)
 			}
 		})
 	}
@@ -81,7 +81,8 @@ func open(t *testing.T, addrs string, onEvent func(wire.WatchEvent)) *client.Ses
 	return s
 }
 
-// load creates two znodes, and writes to another one until the test ends. It returns a function that waits for some more writes.
+// load creates two znodes, and keeps writing to a third until the test ends. The returned function waits until more
+// writes have succeeded.
 func load(t *testing.T, s *client.Session) (goesOn func()) {
 	for _, path := range []string{"/old", "/old/a", "/load"} {
 		wait.Succeeds(t, path+" is created", func() error {

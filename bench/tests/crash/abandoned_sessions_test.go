@@ -13,9 +13,9 @@ import (
 	"troupe/wire/client"
 )
 
-// Each round leaves two sessions behind: they create an ephemeral and lose their connection without
-// being closed. The one with a long timeout must still be alive some kills later. The one with a short
-// timeout must expire in the end, and its ephemeral must go with it.
+// Before each kill, the test abandons two sessions: each creates an ephemeral and drops its connection without closing.
+// The session with a long timeout must still be alive several kills later. The session with a short timeout must
+// eventually expire, and lose its ephemeral.
 const (
 	shortTimeout = 500 * time.Millisecond
 	abandonedFor = 2 // number of kills after which a session with a long timeout is resumed

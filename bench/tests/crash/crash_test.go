@@ -61,12 +61,12 @@ func TestKill_CheckerDetectsLostWrites(t *testing.T) {
 	}
 	s := newHarness(t, spec)
 	s.prepare(0)
-	s.loadAndKill(func() { s.answered(4 * workers * window) }) // more replies than can be outstanding, but few enough to fit one WAL file
+	s.loadAndKill(func() { s.answered(4 * workers * window) }) // wait for more replies than can be in flight, but few enough to fit one WAL file
 	cutLog(t, spec.Dir)
 	s.restart()
 	r, err := s.examine()
 	if err == nil && len(r.Check().Violations) == 0 {
-		t.Fatal("acknowledged writes were lost, and the judge has no complaints")
+		t.Fatal("the checker reported no violation, want it to detect the lost writes")
 	}
 }
 
@@ -76,7 +76,7 @@ func cutLog(t *testing.T, dir string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "data", "troupe", "log", "*.log"))
 	if err != nil || len(files) != 1 {
-		t.Fatalf("files of the log: %v, %v", files, err)
+		t.Fatalf("the WAL files are %v (error %v), want exactly one", files, err)
 	}
 	content, err := os.ReadFile(files[0])
 	if err == nil { // the file ends in preallocated zeros
@@ -90,7 +90,7 @@ func cutLog(t *testing.T, dir string) {
 	}
 }
 
-// target is the specification of the server to be killed.
+// target returns the specification of the server that the test kills.
 func target(t *testing.T, config ...string) servers.ServerSpec {
 	t.Helper()
 	kind := servers.Kind(os.Getenv("TROUPE_CRASH_TARGET"))

@@ -24,7 +24,7 @@ const (
 	maxStartTime = 60 * time.Millisecond  // maximum time from a server's start to a kill during startup
 )
 
-// harness tests one server.
+// harness repeatedly kills one server under load, and checks its data after each restart.
 type harness struct {
 	*testing.T
 	server    *servers.Server
@@ -33,7 +33,7 @@ type harness struct {
 	answers   chan struct{} // receives a value for each reply to a worker; values are dropped when it is full
 	abandoned []*abandoned
 	before    *replay.TreeSnapshot
-	parent    string // parent of this round's shared sequential znodes
+	parent    string // parent of the sequential znodes that all workers create until the next kill
 
 	acknowledged, unknown, applied, starts int // statistics for the test's log
 	slowestStart                           time.Duration
@@ -109,8 +109,8 @@ func (s *harness) run(kills int) {
 	}
 }
 
-// prepare creates the round's shared parent, removes that of two rounds before, abandons two sessions, and opens
-// the workers' sessions.
+// prepare sets up one round of load and kill. It creates the round's parent for sequential znodes, deletes the parent
+// from two rounds earlier, abandons two sessions, and opens the workers' sessions.
 func (s *harness) prepare(round int) {
 	s.parent = fmt.Sprintf("%s/%d", replay.SharedRoot, round)
 	s.with(func(ctx context.Context, conn *client.Conn) error {
@@ -144,7 +144,7 @@ func (s *harness) prepare(round int) {
 	})
 }
 
-// remove deletes a shared parent and its children, in one transaction.
+// remove deletes a parent znode and its children, in one multi.
 func (s *harness) remove(ctx context.Context, conn *client.Conn, parent string) error {
 	var ops []wire.Request
 	for path := range s.before.Tree.Subtree(parent) {
@@ -188,7 +188,7 @@ func (s *harness) killStarts() {
 		err := s.server.Restart(ctx)
 		cancel()
 		switch {
-		case err == nil: // the server serves already
+		case err == nil: // the server started serving before the kill
 			err = s.server.Kill()
 		case errors.Is(err, context.DeadlineExceeded):
 			err = nil

@@ -22,15 +22,15 @@ type worker struct {
 	addr     string
 	root     string
 	rng      *rand.Rand
-	gen      *replay.Generator // generates this round's requests
+	gen      *replay.Generator // generates the requests until the next kill
 	base     *replay.Model
-	client   *clients.Client // records this round's requests and replies
+	client   *clients.Client // records the requests and replies since the last restart
 	conn     *client.Conn
 	id       wire.SessionID // id of the current session; 0 if there is none
 	password []byte
 	seen     wire.Zxid // highest zxid in a reply
 
-	answers chan<- struct{} // see harness.answers
+	answers chan<- struct{} // receives a value for each reply
 }
 
 // load sends requests until the server is killed.

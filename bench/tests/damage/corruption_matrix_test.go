@@ -41,7 +41,7 @@ var files = []file{
 	{name: "state table", pattern: "state*/*.ldb"},
 	{name: "state manifest", pattern: "state*/MANIFEST-*"},
 	{name: "state CURRENT", pattern: "state*/CURRENT"},
-	{name: "state journal", pattern: "state*/*.log", faults: "deletion"}, // the file is empty
+	{name: "state journal", pattern: "state*/*.log", faults: "deletion"}, // this file is empty, so it can only be deleted
 	{name: "watermark", pattern: "high-watermark"},
 	{name: "side file", pattern: "voters", faults: "bit flip, zeroed block, zeroed tail, truncation, empty, deletion"},
 }
@@ -124,11 +124,11 @@ func TestMatrix_EveryCorruptedFileIsRepairedOrRefused(t *testing.T) {
 }
 
 func (c *cluster) newest(s *servers.Server, f file) (path string, content []byte) {
-	paths, _ := filepath.Glob(filepath.Join(dataOf(s), f.pattern)) // the patterns are valid
+	paths, _ := filepath.Glob(filepath.Join(dataOf(s), f.pattern)) // Glob fails only for a malformed pattern
 	if len(paths) == 0 {
 		return "", nil
 	}
-	content, _ = os.ReadFile(slices.Max(paths)) // a running server may have removed it
+	content, _ = os.ReadFile(slices.Max(paths)) // a running server may have removed the file
 	return slices.Max(paths), content
 }
 
@@ -213,7 +213,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 		}
 	}
 	switch {
-	case victim == "one of two copies": // the server with the other copy is down, and the third server is behind
+	case victim == "one of two copies": // only one other server has the latest writes, and it is down
 		c.start(order[0], order[2])
 		if len(waiting) > 0 {
 			c.awaitStatus(order[0], "disk_damaged")

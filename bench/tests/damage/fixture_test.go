@@ -31,7 +31,7 @@ type version struct {
 
 // fixture is a stopped cluster with a copy of its files. Test cases with the same history take turns using one fixture.
 type fixture struct {
-	stopped  *cluster             // its first server is the last leader
+	stopped  *cluster             // the stopped servers; the first of them was the last leader
 	versions map[version][][]byte // earlier contents, oldest first
 }
 

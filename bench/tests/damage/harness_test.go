@@ -120,7 +120,7 @@ func (c *cluster) with(s *servers.Server, do func(*client.Conn) error) {
 		if err == nil {
 			return
 		}
-		_ = servers.Sleep(c.ctx, 20*time.Millisecond) // the loop ends with the context
+		_ = servers.Sleep(c.ctx, 20*time.Millisecond) // on cancellation, the loop condition ends the retries
 	}
 	c.Fatalf("%s: %v", s.Dir, err)
 }

@@ -86,7 +86,7 @@ func TestRepair_WaitsWhilePeersHaveAnotherClusterID(t *testing.T) {
 		require.NoError(c.T, os.RemoveAll(dataOf(wiped)))
 	}
 	c.start(c.servers[1:]...)
-	c.write(c.servers[1], 1) // the servers have bootstrapped a new cluster
+	c.write(c.servers[1], 1) // the write succeeds once the wiped servers have bootstrapped a new cluster
 	c.start(s)
 	c.awaitStatus(s, "another cluster")
 	if n := c.repairs(s); n > 0 {

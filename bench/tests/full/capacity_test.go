@@ -26,13 +26,13 @@ func TestSize_DocumentedZnodeCountFitsTheMemoryLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
+	t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
 	watch(t, s, limit)
 	c := dial(t, s.Addr)
 	const each = 1000 // znodes per parent
 	for i := range znodes / each {
 		if n := fill(t, c, fmt.Sprintf("/%d", i), 100, each); n < each {
-			t.Fatalf("creates were refused after only %d znodes", i*each+n)
+			t.Fatalf("creates were refused after %d znodes, want the documented number to fit", i*each+n)
 		}
 	}
 	for _, when := range []string{"filled", "started again"} {
@@ -49,7 +49,7 @@ func TestSize_DocumentedZnodeCountFitsTheMemoryLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(string(log), "memory is nearly full") {
-		t.Error("the server has warned")
+		t.Error("the server logged that memory is nearly full, want no warning")
 	}
 }
 
@@ -62,7 +62,7 @@ func needed(ctx context.Context, t *testing.T, s *servers.Server) string {
 	}
 	_, line, found := strings.Cut(all, "zk_memory_needed_percent\t")
 	if !found {
-		t.Fatal("mntr does not say it")
+		t.Fatal("mntr lacks zk_memory_needed_percent")
 	}
 	percent, _, _ := strings.Cut(line, "\n")
 	return percent + " % needed"

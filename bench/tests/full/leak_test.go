@@ -30,7 +30,7 @@ func TestLeak_OnlyConnectionLeakingWatchesOrEphemeralsIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := e.Servers[0]
-			t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
+			t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
 			watch(t, s, limit)
 			leaker, other := dial(t, s.Addr), dial(t, s.Addr)
 			var refused atomic.Int64

@@ -24,9 +24,9 @@ import (
 // waitTimeout limits every wait in these tests.
 const waitTimeout = time.Minute
 
-// TestMemoryFull_RefusesNewDataAndRecovers fills an ensemble whose servers have different limits, until new data are refused.
-// Everything else continues, also after all servers were killed under writes, and new data are accepted once others are
-// deleted.
+// TestMemoryFull_RefusesNewDataAndRecovers fills an ensemble whose servers have different memory limits, until it
+// refuses new data. All other operations must keep working, even after all servers are killed under load. New data must
+// be accepted again after deletes.
 func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 	limits, value := []int{88, 96, 400}, 4096
 	if servertest.LongEnabled() {
@@ -40,7 +40,7 @@ func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, s := range e.Servers {
-		t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
+		t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
 		watch(t, s, limits[i])
 	}
 	began := time.Now()
@@ -88,7 +88,7 @@ func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 	}
 	for fill(t, c, fmt.Sprintf("/b%d", time.Now().UnixNano()), value, 100) < 100 {
 		if ctx.Err() != nil {
-			t.Fatal("half of the data are deleted, and new data are refused")
+			t.Fatal("new data are still refused after half of the data were deleted")
 		}
 	}
 	step("half of the data deleted, new data accepted")

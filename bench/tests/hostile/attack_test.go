@@ -30,7 +30,7 @@ type attacker struct {
 	from       string                         // source address of half of the connections; "" uses the default
 	duration   time.Duration                  // duration of the attack; 0 uses the default
 
-	// Expected outcome.
+	// The expected outcome of the attack.
 	closed      bool             // the server closes every connection in time
 	wantCodes   []wire.ErrorCode // error codes of the replies; each must occur at least once
 	large       int              // minimum size of the largest reply, in bytes
@@ -58,7 +58,7 @@ type outcome struct {
 	mu      sync.Mutex
 	conns   int
 	closed  int // connections closed by the server
-	early   int // connections closed by the server before grace had elapsed
+	early   int // connections that the server closed before its grace period for incomplete requests ended
 	told    map[wire.ErrorCode]int
 	expired int // connect requests answered with "session expired"
 	large   int
@@ -183,7 +183,7 @@ func (o *outcome) read(ctx context.Context, conn net.Conn, begun time.Time) {
 func (o *outcome) check(t *testing.T, a *attacker) {
 	t.Helper()
 	if o.refused != nil {
-		t.Errorf("a connection was not taken: %v", o.refused)
+		t.Errorf("the server refused a connection: %v", o.refused)
 	}
 	if a.neverReads {
 		return
@@ -198,7 +198,7 @@ func (o *outcome) check(t *testing.T, a *attacker) {
 func (o *outcome) checkEnd(t *testing.T, a *attacker) {
 	t.Helper()
 	if a.closed && o.closed != o.conns || !a.closed && o.early > 0 {
-		t.Errorf("%d of %d connections were closed by the server", o.closed, o.conns)
+		t.Errorf("the server closed %d of %d connections, want all if the attacker is to be disconnected, and otherwise none", o.closed, o.conns)
 	}
 }
 

@@ -24,7 +24,7 @@ type neighbour struct {
 	answers *json.Decoder
 }
 
-// neighbourReport is the neighbour's reply to each command.
+// neighbourReport is the well-behaved client's reply to each command from the test.
 type neighbourReport struct {
 	Session wire.SessionID
 	Rounds  int
@@ -32,7 +32,7 @@ type neighbourReport struct {
 	Err     string        // the error that stopped the client
 }
 
-// Commands to the neighbour process, one per line.
+// Commands to the process of the well-behaved client, one per line.
 const (
 	tell   = "tell"
 	forget = "forget"
@@ -60,14 +60,14 @@ func (n *neighbour) order(t *testing.T, word string) (a neighbourReport) {
 	return a
 }
 
-// check verifies that the neighbour has had no error and is making progress.
+// check verifies that the well-behaved client has had no error and is making progress.
 func (n *neighbour) check(t *testing.T) {
 	t.Helper()
 	was := n.order(t, tell).Rounds
 	wait.NoError(t, func() error {
 		a := n.order(t, tell)
 		if a.Err != "" {
-			t.Errorf("the well-behaved client beside it has ended after %d rounds: %s", a.Rounds, a.Err)
+			t.Errorf("the well-behaved client failed after %d rounds: %s", a.Rounds, a.Err)
 		} else if a.Rounds < was+2 {
 			return fmt.Errorf("the well-behaved client stands at %d rounds", was)
 		}
@@ -75,7 +75,7 @@ func (n *neighbour) check(t *testing.T) {
 	})
 }
 
-// neighbourProcess is the state of the neighbour inside its own process.
+// neighbourProcess is the state of the well-behaved client inside its own process.
 type neighbourProcess struct {
 	conn *client.Conn
 
@@ -84,8 +84,8 @@ type neighbourProcess struct {
 	times []time.Duration
 }
 
-// runNeighbour is the main function of that process. It sends requests until the connection ends, and answers commands
-// until stdin closes.
+// runNeighbour is the main function of the well-behaved client's process. It sends requests until the connection ends,
+// and answers commands until stdin closes.
 func runNeighbour(addr string) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()

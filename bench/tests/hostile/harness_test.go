@@ -29,7 +29,7 @@ const waitTimeout = time.Minute
 // These environment variables make the test binary run as a helper process.
 const (
 	discarderEnv = "TROUPE_HOSTILE_DISCARD"
-	neighbourEnv = "TROUPE_HOSTILE_NEIGHBOUR" // the server's address
+	neighbourEnv = "TROUPE_HOSTILE_NEIGHBOUR" // runs the well-behaved client; the value is the server's address
 )
 
 // long reports whether attacks run at full size and latencies are measured.
@@ -114,7 +114,7 @@ func peak(t *testing.T, pid int) int64 {
 			return kib >> 10
 		}
 	}
-	t.Fatal("the process has no peak of memory")
+	t.Fatal("the status file of the process in /proc has no peak memory")
 	return 0
 }
 

@@ -26,7 +26,8 @@ func TestClientPort_SurvivesEveryAttacker(t *testing.T) {
 	}
 }
 
-// strongest names one attacker for each resource that a server could exhaust. The others run only in thorough mode.
+// strongest names one attacker for each resource that a server could exhaust. The other attackers run only in long
+// tests.
 var strongest = []string{"garbage behind a hello", "half frames, of a megabyte", "many connections", "refused writes of a megabyte",
 	"never reads a megabyte", "multiRead of gigabytes", "10,000 watches each"}
 
@@ -46,14 +47,14 @@ func TestReplayedSessions_FailWithoutThePassword(t *testing.T) {
 		request(1, create("/replayed", nil)))
 	o := beside(t, &a, s, n)
 	if o.expired != o.conns {
-		t.Errorf("%d of %d were told that they have no session", o.expired, o.conns)
+		t.Errorf("%d of %d replayed sessions were reported as expired, want all", o.expired, o.conns)
 	}
 	c, err := dial(wait.Context(t), s.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Exists(wait.Context(t), "/replayed", false); !errors.Is(err, wire.NoNode) {
-		t.Errorf("what they sent was carried out: %v", err)
+		t.Errorf("exists /replayed = %v, want NoNode: requests on a replayed session must not be applied", err)
 	}
 	if err := c.Close(wait.Context(t)); err != nil {
 		t.Error(err)
@@ -101,7 +102,7 @@ func beside(t *testing.T, a *attacker, s *servers.Server, n *neighbour) *outcome
 	most := peak(t, s.Pid())
 	o.check(t, a)
 	if most > a.memory {
-		t.Errorf("the server took %d MiB, and may take %d", most, a.memory)
+		t.Errorf("the server's peak memory is %d MiB, want at most %d", most, a.memory)
 	}
 	awaitNoLeaks(t, s, before)
 	n.check(t)
@@ -109,7 +110,8 @@ func beside(t *testing.T, a *attacker, s *servers.Server, n *neighbour) *outcome
 	return o
 }
 
-// The goroutine count may vary a little: the runtime starts its own, and idle actor workers are pooled.
+// Tolerances for the goroutine leak check. The count varies a little, because the runtime starts its own goroutines and
+// idle actor workers are pooled.
 const (
 	slack       = 8
 	idleWorkers = 256

@@ -54,7 +54,7 @@ func measure(t *testing.T, a *attacker, discarder string, table *strings.Builder
 	b, x := base[turns/2], attacked[turns/2]
 	fmt.Fprintf(table, "| %s | %v | %d MiB | %.2f ms | %.2f ms |\n", a.name, last, peak(t, s.Pid()), ms(b), ms(x))
 	if ms(x) >= cmp.Or(a.maxSlowdown, 2)*ms(b) {
-		t.Errorf("the neighbour's p99 is %v under attack, and %v beside it", x, b)
+		t.Errorf("the well-behaved client's p99 is %v under attack and %v without, want a smaller slowdown", x, b)
 	}
 }
 

@@ -150,7 +150,7 @@ func createWideDir(n int) func(*testing.T, *client.Conn) {
 // deep returns a path of n components.
 func deep(n int) string { return strings.Repeat("/d", n) }
 
-// children returns the number of children to create under /crowd.
+// children returns the number of children of the very wide znode that some attackers list.
 func children() int {
 	if long {
 		return 1_000_000

@@ -45,8 +45,9 @@ func quorumAttackers() []attacker {
 // quorumMemory is the maximum resident memory of a server, in MiB.
 const quorumMemory = 150
 
-// TestQuorumPort_SurvivesAllAttackersAtOnce runs all attackers at once against the leader's quorum port, both from the members' address and from a
-// non-member's. The neighbour's writes depend on that port.
+// TestQuorumPort_SurvivesAllAttackersAtOnce runs all attackers at once against the leader's quorum port, both from the
+// members' address and from a non-member's. A well-behaved client's writes, which depend on that port, must keep
+// succeeding.
 func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 	t.Parallel()
 	e, err := servers.StartEnsemble(wait.Context(t), servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3,
@@ -86,12 +87,12 @@ func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 	}
 	most := peak(t, leader.Pid())
 	if most > quorumMemory {
-		t.Errorf("the leader took %d MiB, and may take %d", most, quorumMemory)
+		t.Errorf("the leader's peak memory is %d MiB, want at most %d", most, quorumMemory)
 	}
 	wait.NoError(t, func() error { return more(t, leader, before) })
 	n.check(t)
 	if now, err := e.Leader(wait.Context(t)); err != nil || now != led {
-		t.Errorf("server %d led, and now %d does: %v", led+1, now+1, err)
+		t.Errorf("the leader changed from server %d to server %d (error %v), want no election", led+1, now+1, err)
 	}
 	t.Logf("at most %d MiB, p99 %.2f ms", most, ms(n.order(t, tell).P99))
 }
@@ -105,7 +106,7 @@ func quorumAddr(t *testing.T, s *servers.Server, id int) string {
 	}
 	m := regexp.MustCompile(fmt.Sprintf(`(?m)^server\.%d=([\d.]+:\d+):`, id)).FindSubmatch(cfg)
 	if m == nil {
-		t.Fatalf("zoo.cfg does not tell of server %d", id)
+		t.Fatalf("zoo.cfg has no line for server %d", id)
 	}
 	return string(m[1])
 }

@@ -147,6 +147,6 @@ func kinds() []servers.Kind {
 func same(t *testing.T, what string, answers map[servers.Kind]string) {
 	t.Helper()
 	if a, b := answers[servers.Apache], answers[servers.Troupe]; a != b && len(answers) > 1 {
-		t.Errorf("%s: Apache ZooKeeper\n%s\nTroupe\n%s", what, a, b)
+		t.Errorf("%s: the results differ. Apache ZooKeeper:\n%s\nTroupe:\n%s", what, a, b)
 	}
 }

@@ -124,7 +124,8 @@ func (k *center) jaasText() (text string) {
 	return text
 }
 
-// The Java client and Troupe's own get the same identity on both servers. A ticket for another host is refused.
+// TestKerberos_ClientsGetSameIdentityAsOnZooKeeper: the Java client and Troupe's own client get the same identity on
+// Troupe as on Apache ZooKeeper. A ticket for another host is refused.
 func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts Java")
@@ -137,11 +138,11 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 	answers := map[servers.Kind]string{}
 	for _, kind := range kinds() {
 		s := start(t, kind, properties...)
-		s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1) // the host name in the server's principal
+		s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1) // connect by the host name in the server's Kerberos principal
 		answers[kind] = java(t, properties, s.Addr, "Alice", "Kafka", "Alice,zookeeper.server.principal=zookeeper/elsewhere",
 			"Alice,zookeeper.server.principal=zookeeper/nowhere")
 		if got := outcome(t, options(t, s, file, "Alice", properties...), ""); got != "works" {
-			t.Errorf("%s, the own client: %s", kind, got)
+			t.Errorf("%s: Troupe's own client got %s, want it accepted", kind, got)
 		}
 	}
 	same(t, "logins by Kerberos", answers)
@@ -151,7 +152,8 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 	}
 }
 
-// Both servers refuse a client from another realm, and one whose clock is skewed.
+// TestKerberos_RejectsWrongRealmAndClockSkew: Troupe and Apache ZooKeeper both refuse a client from another realm, and
+// a client whose clock is skewed.
 func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	principals := []string{"zookeeper/localhost", "alice", "kafka/k1.site"}
@@ -184,8 +186,8 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 	t.Setenv("LD_PRELOAD", "")
 }
 
-// Only the key matters, not its version, the ticket's service name or its addresses. Long runs verify the same on
-// Apache ZooKeeper.
+// TestKerberos_IgnoresKeyVersionAliasAndAddresses: a ticket is accepted if the server's key decrypts it, whatever its
+// key version, service name or client addresses. With TROUPE_LONG, the same is verified on Apache ZooKeeper.
 func TestKerberos_IgnoresKeyVersionAliasAndAddresses(t *testing.T) {
 	t.Parallel()
 	k := startKDC(t, "EXAMPLE.COM", "zookeeper/localhost", "alice")
@@ -211,7 +213,7 @@ func TestKerberos_IgnoresKeyVersionAliasAndAddresses(t *testing.T) {
 				"with addresses":   {"-Djava.security.krb5.conf=" + addressed},
 			} {
 				if got := outcome(t, options(t, s, client, "Alice", properties...), ""); got != "works" {
-					t.Errorf("%s, key version %d, a ticket %s: %s", kind, version, what, got)
+					t.Errorf("%s, key version %d, a ticket %s: got %s, want it accepted", kind, version, what, got)
 				}
 			}
 		}

@@ -16,7 +16,8 @@ import (
 	"troupe/wire/client"
 )
 
-// The Java client gets the same results on both servers, with correct and with wrong passwords.
+// TestDigest_JavaClientBehavesAsOnZooKeeper: the Java client gets the same results from Troupe as from Apache
+// ZooKeeper, with correct and with wrong passwords.
 func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts Java")
@@ -142,7 +143,7 @@ func TestAuthFailures_DoNotDelayOtherClients(t *testing.T) {
 		"-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=")
 	for end := time.Now().Add(time.Minute); loginsBesideGuesses(t, s, file) < 2; { // repeat, since on a busy machine a single login may outlast all the guesses
 		if time.Now().After(end) {
-			t.Fatal("another client never logs in twice in the time of one wrong guess")
+			t.Fatal("another client could not authenticate twice while wrong passwords were delayed")
 		}
 	}
 }
@@ -158,10 +159,10 @@ func loginsBesideGuesses(t *testing.T, s *servers.Server, file string) (others i
 			begun := time.Now()
 			if i%2 == 0 {
 				if got := outcome(t, super, "super:guess"); got != works {
-					t.Errorf("a wrong password of the super user: %s", got)
+					t.Errorf("with a wrong superuser password, got %s; want the client accepted as an ordinary user", got)
 				}
 			} else if c, err := client.Dial(t.Context(), o); !errors.Is(err, client.ErrLogin) {
-				t.Errorf("a wrong password: %v %v", c, err)
+				t.Errorf("Dial with a wrong password = %v, %v; want ErrLogin", c, err)
 			}
 			done <- time.Since(begun)
 		}()
@@ -170,7 +171,7 @@ func loginsBesideGuesses(t *testing.T, s *servers.Server, file string) (others i
 		select {
 		case took := <-done:
 			if left--; took < time.Second {
-				t.Errorf("an answer to a wrong password after %v", took)
+				t.Errorf("a wrong password was answered after %v, want a delay of at least 1s", took)
 			}
 		default:
 			if got := outcome(t, options(t, s, file, "Bob"), ""); got != works {

@@ -94,7 +94,7 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	want("a new certificate", old, oldClient, second.Certificate.SerialNumber)
 
 	if _, err := s.dial(t, old, newClient); err == nil {
-		t.Error("a client of another authority is let in")
+		t.Error("a client with a certificate from an untrusted CA was accepted")
 	}
 	s.store(t, "trust.pem", nil)
 	s.said(t, failed, 2)
@@ -103,9 +103,9 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	s.said(t, read, 2)
 	want("a new trust store", old, newClient, second.Certificate.SerialNumber)
 	if _, err := s.dial(t, old, oldClient); err == nil {
-		t.Error("a client of the old authority is let in")
+		t.Error("a client with a certificate from the old CA was accepted")
 	}
 	if _, err := stays.Exists(t.Context(), "/", false); err != nil {
-		t.Errorf("the client that was connected all the time: %v", err)
+		t.Errorf("the client that connected before the reloads fails: %v", err)
 	}
 }

@@ -103,7 +103,7 @@ func (k *center) backUp(t *testing.T, s *servers.Server) {
 	k.run(t, "install", "-m", "755", servertest.TroupeBinary(t), program)
 	for to, from := range map[string]string{keys: k.keys(), cache: k.cache(t, "alice"), config: filepath.Join(s.Dir, "zoo.cfg"), filepath.Join(dir, "krb5.conf"): k.conf} {
 		data, err := os.ReadFile(from)
-		if to == config { // this command line needs the server's JAAS file
+		if to == config { // drop the SASL requirement, which would make the command read the server's JAAS file
 			data = bytes.Replace(data, []byte("sessionRequireClientSASLAuth=true"), nil, 1)
 		}
 		if err := errors.Join(err, os.WriteFile(to, data, 0o700), os.Chown(to, uid, uid)); err != nil {

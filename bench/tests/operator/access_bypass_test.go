@@ -7,11 +7,12 @@ import (
 	"troupe/wire"
 )
 
-// No path spelling, HTTP method, duplicate header or self-made ACL gives access to data that ACLs hide.
+// TestAccessControl_CannotBeBypassed: no path spelling, HTTP method, duplicate header or self-made ACL lets a user of
+// the admin server read data that ACLs hide.
 func TestAccessControl_CannotBeBypassed(t *testing.T) {
 	s := start(t, 1, withSuper)[0]
 	c := connect(t, s)
-	for _, path := range []string{"/mine", "/mine2"} { // eve is now a user whom ACLs name
+	for _, path := range []string{"/mine", "/mine2"} { // create znodes whose ACLs name eve, so that she counts as a known user
 		if _, err := c.Create(t.Context(), path, nil, []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "eve:YiMbOj1WI9VYOgjU1K2LVfeDKEM="}}}, wire.ModeEphemeral); err != nil {
 			t.Fatal(err)
 		}
@@ -49,6 +50,6 @@ func TestAccessControl_CannotBeBypassed(t *testing.T) {
 		}
 	}
 	if status, _, _ := fetch(t, "GET", s.commands+"/commands/snapshot", "digest super:test", ""); status != http.StatusOK {
-		t.Errorf("the super user gets %d", status)
+		t.Errorf("the superuser gets status %d, want 200", status)
 	}
 }

@@ -47,7 +47,8 @@ type securitySetup struct {
 	roots      *x509.CertPool
 }
 
-// cellText maps which of the four clients are allowed (y or n) to the text of a cell.
+// cellText maps a pattern of which of the four test clients are allowed (y or n) to its description in the access
+// matrix.
 var cellText = map[string]string{"yyyy": "everybody", "nyyy": "everybody with a name", "nnyy": "users", "nnny": "super users", "nnnn": "nobody"}
 
 // TestAccessMatrix_MatchesTheManual tries every endpoint under each security configuration, and compares the result with the access matrix in
@@ -71,7 +72,7 @@ func TestAccessMatrix_MatchesTheManual(t *testing.T) {
 	head, rest, found := strings.Cut(string(text), begin)
 	_, tail, more := strings.Cut(rest, "\n\n")
 	if !found || !more {
-		t.Fatalf("%s has no place for the table", file)
+		t.Fatalf("cannot find the access matrix in %s", file)
 	}
 	want := head + begin + rows.text(columns) + "\n" + tail
 	if *update {
@@ -140,7 +141,7 @@ func (p *securitySetup) allowed(t *testing.T, endpoint string, may func(principa
 		}
 	}
 	if cellText[got] == "" {
-		t.Errorf("%s, %s: the visitors are let in by no order: %s", p.name, endpoint, got)
+		t.Errorf("%s, %s: the allowed clients are %s, want a pattern in cellText", p.name, endpoint, got)
 	}
 	return cellText[got]
 }
@@ -347,7 +348,7 @@ func (p *securitySetup) fetch(t *testing.T, v principal, method, path, body stri
 		t.Fatal(err)
 	}
 	if !p.facts.Config.Admin.Snapshot && (bytes.Contains(text, []byte(stored)) || bytes.Contains(text, base64.StdEncoding.AppendEncode(nil, []byte(stored)))) {
-		t.Errorf("%s, %s gives out data: %s", p.name, path, text)
+		t.Errorf("%s, %s exposes znode data: %s", p.name, path, text)
 	}
 	return a.StatusCode, string(text)
 }

@@ -17,8 +17,8 @@ import (
 	"troupe/wire"
 )
 
-// A real Prometheus scrapes the servers while the test triggers each alert that ZooKeeper's manual recommends, and a
-// loss of quorum. It takes half a minute, and runs if TROUPE_PROMETHEUS names the binary.
+// TestAlerts_FireOnARealEnsemble triggers each alert that ZooKeeper's manual recommends, and a loss of quorum, while a
+// real Prometheus scrapes the servers. It takes half a minute, and runs if TROUPE_PROMETHEUS names the binary.
 func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 	program := os.Getenv("TROUPE_PROMETHEUS")
 	if program == "" {
@@ -30,7 +30,7 @@ func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 	quiet := firing(t, address)
 	for _, name := range []string{"ZooKeeper server is down", "create too many connections", "set too many watch", "create too many znodes", "JvmMemoryFillingUp"} {
 		if slices.Contains(quiet, name) {
-			t.Errorf("%q fires without a cause", name)
+			t.Errorf("the alert %q fires on a healthy ensemble", name)
 		}
 	}
 	leader := slices.IndexFunc(all, func(s *server) bool { return s.facts.Mode() == "leader" })
@@ -55,12 +55,12 @@ func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 	await(t, address, want)
 
 	if state := alerts(t, address)["ZooKeeperNoMajority"]; state != "" {
-		t.Errorf("with two of three servers, there is no majority: %s", state)
+		t.Errorf("with two of three servers, ZooKeeperNoMajority is %s; want it inactive", state)
 	}
 	served.Stop()
-	for deadline := time.Now().Add(time.Minute); alerts(t, address)["ZooKeeperNoMajority"] != "pending"; time.Sleep(200 * time.Millisecond) { // this alert fires only a minute later
+	for deadline := time.Now().Add(time.Minute); alerts(t, address)["ZooKeeperNoMajority"] != "pending"; time.Sleep(200 * time.Millisecond) { // wait only for the state "pending": this alert takes another minute to fire
 		if time.Now().After(deadline) {
-			t.Fatalf("with one of three servers, there is still a majority: %q", alerts(t, address))
+			t.Fatalf("with one of three servers, the alerts are %q; want ZooKeeperNoMajority pending", alerts(t, address))
 		}
 	}
 }

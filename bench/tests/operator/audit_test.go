@@ -27,7 +27,7 @@ func TestAudit_RecordsRestoreAndLeadershipTransfer(t *testing.T) {
 				t.Errorf("%s by %q: %s, want %s; %d %s", c.command, c.auth, got, c.want, status, text)
 			}
 		default:
-			t.Errorf("%s by %q is not noted: %d %s", c.command, c.auth, status, text)
+			t.Errorf("the audit log lacks %s by %q; the response was %d %s", c.command, c.auth, status, text)
 		}
 	}
 }

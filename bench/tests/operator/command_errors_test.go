@@ -10,7 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// Invalid requests get the same errors as from Apache ZooKeeper 3.9.6, without stack traces.
+// TestCommands_ErrorsMatchZooKeeper: invalid admin commands get the same errors as from Apache ZooKeeper 3.9.6, without
+// stack traces.
 func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 	s := start(t, 1, func(c *config.Config) { c.SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" })[0]
 	c := connect(t, s)
@@ -40,7 +41,7 @@ func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 		{"POST", shed, "", none, 401, "Auth info is missing for the command"},
 		{"POST", shed, "nosuch a:b", none, 401, "Not authenticated"},
 		{"POST", shed, "digest a b", none, 401, "Not authenticated"},
-		{"POST", shed, "digest any:body", none, 200, `"connections_shed" : 0`}, // the root's ACL is open to all
+		{"POST", shed, "digest any:body", none, 200, `"connections_shed" : 0`}, // allowed, because the root's ACL is open to all
 		{"POST", shed, "ip", none, 200, `"error" : null`},
 		{"POST", shed, "ip", `{"percentage": 101}`, 400, "between 0 and 100"},
 		{"POST", shed, "ip", `{`, 400, "Invalid JSON"},
@@ -96,6 +97,6 @@ func TestHealth_LeaderlessMemberIsLiveButNotReady(t *testing.T) {
 		t.Errorf("ruok = %s, want \"not currently serving\"", text)
 	}
 	if text := shows(t, s.export, http.StatusOK, "\nlooking_count "); strings.Contains(text, "\nznode_count ") {
-		t.Errorf("without a leader Prometheus gets %s", text)
+		t.Errorf("without a leader, the metrics are %s; want no znode_count", text)
 	}
 }

@@ -15,7 +15,8 @@ import (
 	"troupe/wire/client"
 )
 
-// A partitioned server has no leader, and shows the members' last known state.
+// TestConsole_ShowsLastKnownStateWhenPartitioned: the web console of a partitioned server shows that there is no
+// leader, and the members' last known state.
 func TestConsole_ShowsLastKnownStateWhenPartitioned(t *testing.T) {
 	all := start(t, 2, func(c *config.Config) { c.ReadOnlyMode = true })
 	b := browse(t, "en")
@@ -26,7 +27,8 @@ func TestConsole_ShowsLastKnownStateWhenPartitioned(t *testing.T) {
 	b.await("document.getElementById('servers-note').textContent.startsWith('There is no leader. Last known state, as of ')")
 }
 
-// The console links to the other members' consoles, and follows the ensemble from healthy to degraded to unavailable.
+// TestConsole_ShowsHealthAndLinksToOtherMembers: the web console links to the other members' consoles, and tracks the
+// ensemble's health from healthy to degraded to unavailable.
 func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	var ports []int
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
@@ -64,7 +66,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b.await("document.getElementById('servers-note').textContent.startsWith('There is no leader. Last known state, as of ')")
 	b.picture("lost")
 	if led := b.run("[...document.querySelectorAll('#servers .lag')].filter((e) => e.textContent.includes('was the leader')).length"); led != "1" {
-		t.Errorf("%s servers have led", led)
+		t.Errorf("the console marks %s servers as the former leader, want 1", led)
 	}
 }
 
@@ -126,7 +128,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 				break
 			}
 			if time.Now().After(end) {
-				t.Fatalf("server %d does not tell how far the others are: %s", s.facts.Config.MyID, text)
+				t.Fatalf("server %d does not report the other servers' lag: %s", s.facts.Config.MyID, text)
 			}
 		}
 	}

@@ -37,7 +37,7 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await(shows("Znodes") + "&&" + shows("A standalone server") + "&& /0x[1-9a-f]/.test(document.getElementById('figures').textContent)") // wait for the page to show the server's last zxid
 	b.picture("ensemble")
 	if lines := b.run(linesOf("#servers li")); lines != "1" {
-		t.Errorf("that the server is alone takes %s lines", lines)
+		t.Errorf("the entry of a standalone server takes %s lines, want 1", lines)
 	}
 	b.run("location.hash = '#sessions'")
 	b.await(shows(fmt.Sprintf("0x%x", uint64(c.SessionID()))) + "&&" + shows("ephemeral: 1"))
@@ -59,14 +59,14 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await(shows("No ACL names this user"))
 	b.picture("login")
 	const name = "document.getElementById('user-name').textContent"
-	for b.run(name) != "alice" { // a failed login causes a backoff
+	for b.run(name) != "alice" { // retry, because the earlier failed login has started a backoff
 		b.run("document.getElementById('dialog').close()")
 		logIn("pw")
 		b.await(name + " === 'alice' || document.querySelector('#dialog [role=alert]').textContent")
 	}
 	b.await(shows(`"a": 1`) + "&&" + name + "=== 'alice'")
 	if b.run("document.cookie + localStorage.length + location.href.includes('pw')") != "0false" {
-		t.Error("a script can read the login")
+		t.Error("a script in the page can read the credentials")
 	}
 
 	button := func(text string) string {
@@ -84,13 +84,13 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await(shows("ip:10.0.0.0/8:r"))
 	b.picture("acl")
 	if acl, _, err := c.GetACL(t.Context(), "/secret"); err != nil || len(acl) != 2 || acl[1].Perms != wire.PermRead || acl[0].Perms != wire.PermAll {
-		t.Errorf("the ACL is %+v, %v", acl, err)
+		t.Errorf("the ACL is %+v, %v; want two entries, with all permissions and with read", acl, err)
 	}
 	b.run(button("New child"))
 	b.run("document.getElementById('new-name').value = 'child'; document.querySelector('#dialog form').requestSubmit()")
 	b.await("location.hash === '#tree/secret/child' && " + shows("No data."))
 	if _, stat, err := c.Get(t.Context(), "/secret/child", false); err != nil || stat.EphemeralOwner != 0 {
-		t.Errorf("the new znode: %+v, %v", stat, err)
+		t.Errorf("the new znode has the stat %+v, %v; want a persistent znode", stat, err)
 	}
 	b.run(button("Delete"))
 	b.await(shows("Delete this znode?"))
@@ -105,7 +105,7 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await(shows("<b>data</b>") + "&&" + shows("하위 znode (0)"))
 	b.picture("markup")
 	if b.run("document.querySelectorAll('img, #znode b').length + document.title") != "0트리 – Troupe" {
-		t.Errorf("markup that a client has stored: %s", b.run("document.body.innerHTML"))
+		t.Errorf("markup stored in a znode was rendered, want it escaped: %s", b.run("document.body.innerHTML"))
 	}
 	fitsAPhone(t, b)
 	if text := b.run("document.body.innerText"); strings.Contains(text, "undefined") {
@@ -119,7 +119,7 @@ func beginsEarlier(t *testing.T, b *browser, address string) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); b.run("fetch('course').then((a) => a.json()).then(({ looks }) => looks.length > 3)") != "true"; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("the server keeps no counters")
+			t.Fatal("the server returns no history of its metrics")
 		}
 	}
 	b.open(address)
@@ -141,10 +141,10 @@ func fitsAPhone(t *testing.T, b *browser) {
 			b.run(fmt.Sprintf("location.hash = %q", page))
 			b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && (location.hash !== '#load' || document.querySelectorAll('td + td').length > 9)", page))
 			if wide := b.run("document.documentElement.scrollWidth"); wide != "320" {
-				t.Errorf("%s: on a phone the page %q is %s wide", b.run("document.documentElement.lang"), page, wide)
+				t.Errorf("%s: on a phone, the page %q is %s pixels wide, want 320", b.run("document.documentElement.lang"), page, wide)
 			}
 			if lines := b.run(linesOf("td + td")); page == "load" && lines != "1" {
-				t.Errorf("a number takes %s lines", lines)
+				t.Errorf("a number wraps over %s lines, want 1", lines)
 			}
 		}
 		b.run("document.getElementById('language').click()")
@@ -182,7 +182,7 @@ func TestConsole_PictureForTheManual(t *testing.T) {
 	b.open(all[0].commands + "/console/")
 	const points = "document.querySelector('polyline')?.getAttribute('points').split(' ').length"
 	for b.run("Boolean(document.querySelectorAll('#servers .good').length === 2 && "+points+" > 70)") != "true" {
-		time.Sleep(time.Second) // each point of a chart takes two seconds
+		time.Sleep(time.Second) // poll slowly: the chart gains a point every two seconds
 	}
 	b.picture("console")
 }

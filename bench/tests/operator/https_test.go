@@ -40,7 +40,7 @@ func TestHTTPS_SupportsPortUnificationAndClientCertificates(t *testing.T) {
 			return 0, nil
 		}
 		defer a.Body.Close()
-		_, _ = io.Copy(io.Discard, a.Body) // only the status counts
+		_, _ = io.Copy(io.Discard, a.Body) // discard the body: only the status is checked
 		return a.StatusCode, a.Header
 	}
 	for _, c := range []struct {

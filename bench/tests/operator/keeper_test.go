@@ -60,7 +60,7 @@ func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 	}
 	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == monitor.Follower })
 	if _, err := c.Create(t.Context(), "/b", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
-		t.Errorf("a client after five changes of the leader: %v", err)
+		t.Errorf("a create after five leadership transfers failed: %v", err)
 	}
 }
 

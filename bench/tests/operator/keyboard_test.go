@@ -57,7 +57,7 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 		t.Errorf("Tab reaches %v: want the first child only, and no trap", reached)
 	}
 	b.run("document.querySelector('#children a').focus()")
-	b.press("ArrowRight") // into /app
+	b.press("ArrowRight") // navigate into the znode /app
 	focus("a")
 	b.press("ArrowDown")
 	focus("b")
@@ -66,19 +66,19 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	focus("deep")
 	b.press("ArrowRight")
 	b.await("location.hash === '#tree/app/b/deep'")
-	focus("deep")                     // a znode without children
-	b.press("ArrowLeft", "ArrowLeft") // as fast as keyboard auto-repeat
+	focus("deep")                     // a znode without children keeps the focus
+	b.press("ArrowLeft", "ArrowLeft") // two presses without a pause, like keyboard auto-repeat
 	focus("b")
 	b.press("End")
 	focus("c")
 	const rightAndLeft = `for (const key of ['ArrowRight', 'ArrowLeft']) document.activeElement.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
 		location.hash`
 	if got := b.run(rightAndLeft); got != "#tree/app" { // the second key arrives before the page has handled the first
-		t.Errorf("two quick keys, there and back, lead to %s", got)
+		t.Errorf("ArrowRight and ArrowLeft in quick succession lead to %s, want #tree/app", got)
 	}
 	if unnamed := b.run(`[...document.querySelectorAll('input, textarea, button, a, nav, [role]')].filter((e) =>
 		!(e.textContent.trim() || e.getAttribute('aria-label') || document.getElementById(e.getAttribute('aria-labelledby'))?.textContent ||
 		e.labels?.length || e.matches('[role=alert], dialog'))).map((e) => e.outerHTML).join()`); unnamed != "" {
-		t.Errorf("a screen reader has no name for %s", unnamed)
+		t.Errorf("these elements have no accessible name: %s", unnamed)
 	}
 }

@@ -34,7 +34,7 @@ type server struct {
 	*actors.Server
 	facts            *monitor.ServerInfo
 	admin            *httpapi.Server
-	commands, export string       // URLs
+	commands, export string       // base URLs of the admin server and of the Prometheus endpoint
 	described        atomic.Int64 // number of queries that the admin server has sent to the tree
 	adminEvents      chan audit.AdminEvent
 }
@@ -69,7 +69,7 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 		select {
 		case <-s.Serving():
 		case <-time.After(time.Minute):
-			t.Fatal("a server does not serve")
+			t.Fatal("timed out waiting for a server to serve")
 		}
 	}
 	wait.Until(t, "all servers know their roles", func() bool {

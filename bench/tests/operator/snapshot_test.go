@@ -38,7 +38,7 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 	}
 	copied := start(t, 1, func(c *config.Config) { c.DataDir, c.DataLogDir = dir, dir })[0]
 	if data, _, err := connect(t, copied).Get(t.Context(), "/n299", false); err != nil || string(data) != "data" {
-		t.Errorf("the last znode written before: %q, %v", data, err)
+		t.Errorf("the last znode written before the snapshot = %q, %v; want \"data\"", data, err)
 	}
 	if status, text, header := fetch(t, "GET", s.commands+"/commands/snapshot?streaming=false", "ip", ""); status != 200 || header.Get("last_zxid") == "" || !strings.Contains(text, `"error" : null`) {
 		t.Errorf("without streaming: got %d %s, want 200 with last_zxid and no error", status, text)

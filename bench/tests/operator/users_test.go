@@ -62,7 +62,7 @@ func (u *user) hasToWait(login string) {
 			return
 		}
 		if took := time.Since(began); status != 200 || took < delay {
-			u.t.Fatalf("%v after a wrong password: %d %v", took, status, answer)
+			u.t.Fatalf("a login %v after a wrong password got %d %v; want 200, but only after the backoff", took, status, answer)
 		}
 	}
 }
@@ -131,6 +131,6 @@ func TestUsers_ConsoleEditsAreCheckedAgainstACLs(t *testing.T) {
 		t.Errorf("data of /a = %q, %v; want \"y\"", data, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a/b"); err != nil || len(acl) != 1 || !strings.HasPrefix(acl[0].ID.ID, "alice:") {
-		t.Errorf("the new znode has %v, %v", acl, err)
+		t.Errorf("the new znode has the ACL %v, %v; want only alice", acl, err)
 	}
 }

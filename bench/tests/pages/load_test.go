@@ -66,7 +66,7 @@ func askLoad(args []string) error {
 type pinnedWriter struct {
 	*clients.Load
 	addr    string
-	checked int // the index of the last acknowledged request at the last check
+	checked int // index of the last request that was acknowledged when the writer was last checked
 }
 
 func serveLoad(addrs []string) error {
@@ -149,9 +149,10 @@ func obey(writers []*pinnedWriter, command []string) (err error) {
 	return err
 }
 
-// check waits for more writes, and judges the requests since the last check. restarted are the hosts that have restarted.
+// check waits for more writes, and verifies the requests since the last check. Connection losses are allowed only if
+// the writer's host is among the restarted ones.
 func (w *pinnedWriter) check(ctx context.Context, restarted []string) error {
-	if err := w.AwaitWrites(ctx, 5); err != nil { // it also reports a refused request and a lost session
+	if err := w.AwaitWrites(ctx, 5); err != nil { // AwaitWrites also fails if a request was refused or the session was lost
 		return err
 	}
 	host, _, _ := strings.Cut(w.addr, ":")

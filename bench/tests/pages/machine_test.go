@@ -126,8 +126,8 @@ func blocksIn(text string, kind *regexp.Regexp) string {
 
 var stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
 
-// stepsOf returns the commands of a procedure, by step number. It fails the test unless there are so many steps, so that
-// no new step goes untested.
+// stepsOf returns the commands of a procedure in the manual, by step number. It fails the test unless the number of
+// steps equals want, so that no new step goes untested.
 func stepsOf(t *testing.T, page, heading string, want int) []string {
 	t.Helper()
 	steps := stepNumber.Split(below(t, page, heading), -1)

@@ -28,7 +28,8 @@ func copyToOthers(name string) string {
 	return fmt.Sprintf("for host in zk2 zk3; do ssh root@zk1 cat /etc/troupe/%s | ssh root@$host 'umask 077; cat > /etc/troupe/%[1]s'; done\n", name)
 }
 
-// halfway runs a step on zk1, restarts zk2 while the servers' credentials differ, and then runs the step on the others.
+// halfway returns a script that runs one step of a credential rotation on zk1, restarts zk2 while the servers'
+// credentials differ, and then runs the step on the other machines.
 func halfway(step string) string { return on(step, "zk1") + restart("zk2") + on(step, "zk2", "zk3") }
 
 // wantCleanReloads checks that no command has asked for a restart, or has found a secret that others can read.

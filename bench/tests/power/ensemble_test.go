@@ -125,7 +125,7 @@ func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	t.Fatal("the servers have not logged the change")
 }
 
-// logsList reports whether the log in a directory contains a membership.
+// logsList reports whether a server's WAL in a disk image contains a membership change.
 func logsList(image disk.Image, folder string) bool {
 	for name, f := range image {
 		if strings.HasPrefix(name, folder+"data/troupe/log") && bytes.Contains(f.Data, []byte("server.2=")) {

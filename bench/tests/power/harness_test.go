@@ -214,7 +214,8 @@ func (s *site) troupe(args ...string) (string, error) {
 	return out.String(), err
 }
 
-// write starts the load at some servers. Most writes are longer than a sector.
+// write starts writing clients on the given servers. Most writes are longer than a disk sector, so that they can be
+// torn.
 func (s *site) write(which ...int) {
 	s.Helper()
 	o := clients.Options{Writers: 2, MaxInFlight: 4, PaddingBytes: 600}
@@ -238,7 +239,7 @@ func (s *site) more(n int64) {
 	require.NoError(s.T, s.load.AwaitWritesPerWriter(wait.WithTimeout(s.T, waitTimeout), n))
 }
 
-// told returns the clients' histories as of a point in time.
+// told returns the clients' request logs as of a point in time.
 func (s *site) told(at time.Time) map[string]clients.RequestLog {
 	accounts := s.load.RequestLogs()
 	for root, a := range accounts {
@@ -247,8 +248,8 @@ func (s *site) told(at time.Time) map[string]clients.RequestLog {
 	return accounts
 }
 
-// tree reads a server's tree, in a new session: so the server must accept a write, too. It tries again if the
-// connection is lost, since the servers may still be electing.
+// tree reads a server's tree in a new session, which also shows that the server accepts writes. It retries after a
+// connection loss, since the servers may still be electing a leader.
 func (s *site) tree(i int) (tree clients.Tree, err error) {
 	err = s.until(func(ctx context.Context) error {
 		conn, err := client.Dial(ctx, client.Options{Servers: []string{s.addr(i)}, SessionTimeout: waitTimeout})

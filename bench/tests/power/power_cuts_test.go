@@ -30,19 +30,19 @@ func long(t *testing.T) {
 	}
 }
 
-// cut is a power loss at one point of the recording.
+// cut is a simulated power loss at one point in the recorded sequence of disk operations.
 type cut struct {
-	steps int // number of steps completed before it
+	steps int // number of disk operations completed before the power loss
 	loss  disk.LossMode
-	at    time.Time // the last moment before the next step
+	at    time.Time // the last moment before the next disk operation
 }
 
 // trial selects the points at which a test simulates a power loss (cuts), and says how to check the recovery.
 type trial struct {
-	from   int      // earlier steps are setup, and get no cuts
-	few    int      // number of random cuts in the short form; thorough tests try three times as many
-	always string   // regular expression for the steps that always get a cut, also in the short form
-	after  []int    // numbers of steps after which there is a cut that loses everything unsynced
+	from   int      // index of the first disk operation after which power may be lost; earlier ones are setup
+	few    int      // number of random power losses by default; long tests try three times as many
+	always string   // regular expression for the disk operations after which a power loss is always simulated
+	after  []int    // operation counts after which a power loss destroys everything unsynced
 	spared []string // directories on the disk that lose nothing
 	// judge starts servers on the surviving files, and returns any violation.
 	judge func(cut) error
@@ -73,9 +73,10 @@ func cutAfter(r *disk.Recording, steps int, loss disk.LossMode) cut {
 
 var numbers = regexp.MustCompile(`\d+`)
 
-// cuts selects the power losses (cuts) to simulate, each of which leaves different files. Among cuts with the same
-// files it takes the last, when the most writes were acknowledged. Every kind of step gets one cut before any gets a
-// second, so that log appends do not dominate. The final cut follows the last step, and loses everything unsynced.
+// cuts selects the power losses to simulate, each of which leaves different files. Among those that leave the same
+// files it takes the latest, when the most writes were acknowledged. Every kind of disk operation gets one power loss
+// before any gets a second, so that log appends do not dominate. The final one follows the last operation, and loses
+// everything unsynced.
 func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 	var all []cut
 	kinds, turn := map[string]int{}, map[cut]int{}

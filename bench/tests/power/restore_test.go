@@ -55,7 +55,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	s.write(0)
 	var from int
 	var ended []time.Time
-	var least []wire.Zxid // the minimum zxid of each backup
+	var least []wire.Zxid // the lowest zxid that each backup may have
 	for i, more := range [][]string{nil, nil, {"--whole"}} {
 		s.more(3)
 		least = append(least, s.load.Writers[0].RequestLog().LastAckedZxid())
@@ -144,11 +144,11 @@ func TestExport_SurvivesPowerLoss(t *testing.T) {
 	r := s.unmount()
 	written, left := r.ImageAfterPowerLoss(len(r.Steps), disk.LoseNothing), r.ImageAfterPowerLoss(len(r.Steps), disk.LoseAll)
 	if _, there := written["old/data/version-2/currentEpoch"]; !there {
-		t.Fatalf("the command has written\n%v", written)
+		t.Fatalf("the export wrote these files, want currentEpoch among them:\n%v", written)
 	}
 	for name, f := range written {
 		if other, there := left[name]; strings.HasPrefix(name, "old") && (!there || !bytes.Equal(f.Data, other.Data)) {
-			t.Errorf("%s is not durable", name)
+			t.Errorf("the exported file %s does not survive a power loss", name)
 		}
 	}
 }

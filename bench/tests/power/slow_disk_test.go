@@ -78,7 +78,8 @@ func (s *site) stallLog(i int) (release func()) {
 	return release
 }
 
-// recoversWith returns a check that a server and one other have every acknowledged write, without the third.
+// recoversWith returns a check that server i and one other server together have every acknowledged write, while the
+// third stays down.
 func (s *site) recoversWith(i int) func(cut) error {
 	return func(c cut) error {
 		pair := []int{i, (i + 1 + c.steps%2) % 3}

@@ -10,7 +10,7 @@ import (
 	"troupe/bench/servers/disk"
 )
 
-// checkpoint matches the step that makes a checkpoint durable.
+// checkpoint matches the recorded disk operation that makes a checkpoint durable.
 const checkpoint = `^sync .*/state[.0-9]*/MANIFEST`
 
 // TestFirstStart_SurvivesPowerLoss: power is lost while a new server creates its directories, with their parents, and
@@ -49,8 +49,8 @@ func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 	s.try(trial{from: from, few: 5, judge: s.recovers})
 }
 
-// TestSegmentRollover_SurvivesPowerLoss: the log outgrows its own database, and continues in a segment, also after a
-// kill.
+// TestSegmentRollover_SurvivesPowerLoss: the WAL outgrows its first LevelDB database and rolls over to a new segment,
+// both before and after a kill.
 func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	long(t)
 	s := newSite(t, 1)
@@ -83,9 +83,9 @@ func TestPowerLoss_CheckerFindsMissingSync(t *testing.T) {
 		return s.after(r.ImageAfterPowerLoss(len(r.Steps), loss), cutAfter(r, len(r.Steps), loss), s.recovers)
 	}
 	if err := judged(disk.LoseNothing); err != nil {
-		t.Errorf("after a kill: %v", err)
+		t.Errorf("check after a kill = %v, want nil", err)
 	}
 	if err := judged(disk.LoseAll); err == nil || !strings.Contains(err.Error(), "was acknowledged") {
-		t.Errorf("after a loss of power: %v", err)
+		t.Errorf("check after a power loss = %v, want lost acknowledged writes", err)
 	}
 }

@@ -37,7 +37,8 @@ func (s *site) inherit() {
 	s.kill(0)
 }
 
-// TestTakeover_FromFilesSurvivesPowerLoss: a server starts on the files of Apache ZooKeeper, whose clients continue.
+// TestTakeover_FromFilesSurvivesPowerLoss: power is lost while a server imports Apache ZooKeeper's files, and serves
+// that ZooKeeper's clients.
 func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.inherit()
@@ -59,7 +60,8 @@ func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
 	s.try(trial{few: 1, judge: s.recovers})
 }
 
-// old is an ensemble of one Apache ZooKeeper. Its files are in the directory "old" of the disk.
+// old is the single Apache ZooKeeper server that Troupe takes over from. Its files are in the directory "old" of the
+// recording disk.
 type old struct {
 	*site
 	classes string
@@ -188,7 +190,8 @@ func (o *old) mentions(pattern string) bool {
 	})
 }
 
-// trust restarts the new servers, telling them to continue with the data that they have copied.
+// trust restarts the Troupe servers with the setting that makes them continue with the data copied from Apache
+// ZooKeeper.
 func (o *old) trust() error {
 	defer func(was [][]string) { o.config = was }(slices.Clone(o.config))
 	o.kill(0, 1, 2)

@@ -76,7 +76,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 
 // Empty servers wait initLimit ticks for the others before they bootstrap without them.
 const (
-	hasty   = "initLimit=4"  // for tests in which the wait should time out
+	hasty   = "initLimit=4"  // for tests in which the wait for a missing server should time out
 	asking  = "initLimit=10" // long enough to query the other servers
 	waiting = "initLimit=80" // for tests in which all servers start
 	tick    = "tickTime=500"
@@ -167,7 +167,7 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	began := time.Now()
 	e.up(0, 1)
 	if took := time.Since(began); took < 2*time.Second {
-		t.Errorf("they have waited only %v for the third", took)
+		t.Errorf("the servers waited %v for the third, want at least 2s", took)
 	}
 	e.says(0, "bootstrapped empty while server 3")
 	e.put(0, "/new")

@@ -117,7 +117,7 @@ func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 		m.up()
 		m.lists(2, at...)
 	}
-	m.stop(2) // the others have to learn of this move from the server itself
+	m.stop(2) // this server moves last, so the others can learn its new address only from the server itself
 	m.at[2] = "127.0.0.24"
 	m.show(m.at[:2]...)
 	m.up()
@@ -177,8 +177,8 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 	l.account(m.agree())
 }
 
-// TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades under load with the cluster version held, rolls back,
-// and upgrades permanently. Then it restores a backup that the release has taken.
+// TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades an ensemble under load without finalizing the cluster
+// version, rolls back, and upgrades permanently. It then restores a backup that the earlier release has taken.
 func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
@@ -195,7 +195,7 @@ func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	m.put(0, mark)
 	backup := filepath.Join(t.TempDir(), "backup")
 	if out, err := exec.CommandContext(m.ctx, released, "backup", "--to", backup, filepath.Join(m.Dir(0), "zoo.cfg")).CombinedOutput(); err != nil {
-		t.Fatalf("backup by the release: %v: %s", err, out)
+		t.Fatalf("the earlier release's backup command failed: %v: %s", err, out)
 	}
 	m.put(0, "/later")
 	l := m.load(3, 10)

@@ -56,7 +56,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	e.up(0)
 	e.up()
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("%s was acknowledged, and is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -67,7 +67,7 @@ func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	e.put(0, "/first")
-	e.agree() // a server that stops with an empty log would count as having lost its data
+	e.agree() // wait for replication: a server that stops with an empty log would count as having lost its data
 	e.kill(3, 4)
 	e.put(0, mark)
 	e.kill(0, 1, 2)
@@ -79,7 +79,7 @@ func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	e.says(3, "too few of the reachable voters have their data")
 	e.up()
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("%s was acknowledged, and is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -120,7 +120,7 @@ func TestBootstrap_MinorityIsUnavailable(t *testing.T) {
 	e.begin(0)
 	e.says(0, "too few voters can be reached")
 	if e.serves(0) {
-		t.Error("one server of three serves")
+		t.Error("a single server of three serves, want it unavailable")
 	}
 }
 

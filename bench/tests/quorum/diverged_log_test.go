@@ -72,7 +72,7 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 	e.begin(1)
 	e.says(1, `(?s)snapshot is on disk.*state recovered`)
 	if tree := e.agree(); len(tree) < 50 {
-		t.Errorf("the ensemble has %+v", tree)
+		t.Errorf("the ensemble has %+v, want at least 50 znodes", tree)
 	}
 	e.hasKept(1, "/second", 3)
 }
@@ -102,7 +102,7 @@ func TestDivergedServer_KeepsCopyOfItsData(t *testing.T) {
 			returns(e)
 			e.says(0, `"level":"warn".*which the ensemble lacks`)
 			if tree := e.agree(); tree["/later/4"].Data == "" && tree["/later"].Data == "" || tree["/today"].Data != "" {
-				t.Errorf("the ensemble has %+v", tree)
+				t.Errorf("the ensemble has %+v, want /later but not /today", tree)
 			}
 			e.hasKept(0, "/today", 51)
 		})

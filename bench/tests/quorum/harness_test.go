@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	waitTimeout = 60 * time.Second // limits every wait
+	waitTimeout = 60 * time.Second // timeout of every wait
 	interval    = 10 * time.Millisecond
 )
 

@@ -35,7 +35,7 @@ func TestServerIDs_AnyValuesWork(t *testing.T) {
 		for i := range e.Servers {
 			id := e.session(i, waitTimeout).SessionID()
 			if sessions[id] {
-				t.Errorf("session %v is given out twice", id)
+				t.Errorf("the session id %v was assigned twice", id)
 			}
 			sessions[id] = true
 		}

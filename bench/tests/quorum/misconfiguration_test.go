@@ -32,7 +32,7 @@ func TestMyID_InvalidFileFailsStartup(t *testing.T) {
 			require.NoError(e.T, c.write(filepath.Join(e.Dir(0), "data", "myid")))
 			err := e.Start(e.within(waitTimeout), 0)
 			if err == nil {
-				t.Fatal("it started")
+				t.Fatal("the server started with an invalid myid, want an error")
 			}
 			if text := err.Error(); !strings.Contains(text, c.says) || !strings.Contains(text, "ended with status") {
 				t.Errorf("got error %s, want an exit with %q", text, c.says)
@@ -58,7 +58,7 @@ func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
 	e.never("the second server serves", time.Second, func() bool { return double.serves(0) })
 	e.writable(follower)
 	if n := e.elections(follower); n != was {
-		t.Errorf("the first server had %d terms before, and %d with the second", was, n)
+		t.Errorf("the original server's election count went from %d to %d after the duplicate started, want it unchanged", was, n)
 	}
 	e.kill(follower)
 	double.kill(0)
@@ -127,7 +127,7 @@ func TestMembership_ServerListingTwoExtraVotersIsRejected(t *testing.T) {
 	e.never("the odd one serves", time.Second, func() bool { return e.serves(2) })
 	e.writable(0)
 	if !e.Servers[2].Running() {
-		t.Error("the odd one has ended")
+		t.Error("the misconfigured server has exited, want it to keep running")
 	}
 }
 
@@ -160,7 +160,7 @@ func TestSecret_MismatchIsRejected(t *testing.T) {
 	e.agree()
 	for i := range e.Servers {
 		if strings.Contains(e.log(i), "not encrypted") {
-			t.Errorf("server.%d warns of what is not so", i+1)
+			t.Errorf("server.%d warns that its links are not encrypted, want no such warning", i+1)
 		}
 	}
 }

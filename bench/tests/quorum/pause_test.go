@@ -55,7 +55,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 		again = func(r client.Reply) {
 			if r.Err() == nil {
 				sets.Add(1)
-				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again) // the requests end when the connection closes
+				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again) // errors are ignored: the flood ends when the connection closes
 			}
 		}
 		for range each {
@@ -104,10 +104,10 @@ func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	t.Logf("stopped while %d MiB were written: the leader's resident memory was at most %d MiB before and %d then; back after %v",
 		written*bytes>>20, before>>20, peak>>20, time.Since(began).Round(time.Millisecond))
 	if peak-before > most {
-		t.Errorf("the leader's memory grew by %d MiB", (peak-before)>>20)
+		t.Errorf("the leader's memory grew by %d MiB, want it bounded", (peak-before)>>20)
 	}
 	if mode := e.mode(leader); mode != "leader" {
-		t.Errorf("the leader is %q now", mode)
+		t.Errorf("the leader's mode is now %q, want leader", mode)
 	}
 }
 

@@ -25,21 +25,21 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	e.until("the server is read-only", waitTimeout, func() bool { return e.mode(cut) == "read-only" })
 
 	if _, err := e.dial(cut, client.Options{}); err == nil {
-		t.Error("a client that does not ask for it is served")
+		t.Error("a read-only server accepted a client that did not allow read-only mode")
 	}
 	reader, err := e.dial(cut, client.Options{ReadOnly: true})
 	require.NoError(e.T, err)
 	if data, _, err := reader.Get(e.within(waitTimeout), "/a", false); !reader.ReadOnly() || err != nil || string(data) != "/a" {
-		t.Errorf("read-only %v, it reads %q: %v", reader.ReadOnly(), data, err)
+		t.Errorf("ReadOnly() = %v, Get = %q, %v; want true and /a", reader.ReadOnly(), data, err)
 	}
 	if _, err := reader.Set(e.within(waitTimeout), "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
 		t.Errorf("write on a read-only server = %v, want NotReadOnly", err)
 	}
 	if _, err := e.dial(cut, client.Options{ReadOnly: true, Session: lasting.SessionID(), Password: lasting.Password()}); err == nil {
-		t.Error("a session of the ensemble goes on without a leader")
+		t.Error("a global session was resumed on a server without a leader")
 	}
 	if _, err := e.resume(reader, e.leader()); !errors.Is(err, client.ErrSessionExpired) {
-		t.Errorf("its session, at a server with a leader: %v", err)
+		t.Errorf("resuming a read-only session on the leader = %v, want ErrSessionExpired", err)
 	}
 
 	states := make(chan client.State, 10)
@@ -57,7 +57,7 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	select {
 	case <-reader.Done():
 	case <-time.After(waitTimeout):
-		t.Error("a read-only connection outlives the lack of a leader")
+		t.Error("a read-only connection stayed open after the server had a leader again")
 	}
 	e.writable(cut)
 }

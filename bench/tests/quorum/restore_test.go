@@ -122,7 +122,7 @@ func TestRestore_TestCopyNeverContactsProductionEnsemble(t *testing.T) {
 	backup, drill := production.backup(), manage(t, 3)
 	drill.at = []string{"127.0.0.32", "127.0.0.33", "127.0.0.34"}
 	drill.show(drill.at...)
-	drill.begin() // writes the configuration files
+	drill.begin() // start the test copy once, only to write its configuration files
 	for round := range 2 {
 		if drill.kill(0, 1, 2); round == 0 {
 			drill.empty(0, 1, 2)
@@ -135,7 +135,7 @@ func TestRestore_TestCopyNeverContactsProductionEnsemble(t *testing.T) {
 	for i := range 3 {
 		for j := range 3 {
 			if strings.Contains(drill.log(i), production.at[j]+":") || strings.Contains(production.log(i), drill.at[j]+":") {
-				t.Errorf("server %d of the drill or of production has logged the address of server %d of the other", i+1, j+1)
+				t.Errorf("server %d of the test copy or of production logged the address of server %d of the other ensemble", i+1, j+1)
 			}
 		}
 	}
@@ -157,6 +157,6 @@ func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) 
 	m.holds(backedUp, 0, 1)
 	m.stop(0, 1)
 	m.restore(tuesday, 0, 1)
-	m.up() // the third server still has the data of its own backup
+	m.up() // the third server still has the data restored from the other backup
 	m.holds(live)
 }

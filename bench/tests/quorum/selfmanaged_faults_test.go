@@ -57,7 +57,7 @@ func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 			require.NoError(g.T, err)
 			commands = append(commands, cmd)
 		}
-		time.Sleep(time.Duration(rand.Intn(2500)) * time.Millisecond) // the outcome must not depend on the timing
+		time.Sleep(time.Duration(rand.Intn(2500)) * time.Millisecond) // kill at a random moment: the outcome must not depend on the timing
 		g.kill(leaving...)
 		for _, cmd := range commands { // wait for the commands: a late one would reach the restarted server
 			require.NoError(g.T, cmd.Kill())
@@ -248,17 +248,17 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 	run(g.command(leader, "ensemble", "hold"))
 	members := run(exec.CommandContext(g.ctx, binary(t), "ensemble", "members", "--server", g.Servers[leader].Addr).CombinedOutput())
 	if !strings.Contains(members, "\nheld: ") || !strings.Contains(members, "\nlast change: an operator wants to hold") {
-		t.Errorf("the members are\n%s", members)
+		t.Errorf("the members command printed\n%s\nwant it to show that the autopilot is paused", members)
 	}
 	wait := time.Second
 	g.until("the server is told why it can't leave", 2*waitTimeout, func() bool {
-		wait *= 2 // on its timeout, the command prints the last response that it has received
+		wait *= 2 // double the timeout, since the command prints the leader's reason only if it arrived in time
 		out, err := g.command(leaving, "ensemble", "leave", "--wait", wait.String())
 		return err != nil && strings.Contains(string(out), "automatic membership changes are paused")
 	})
-	for _, i := range []int{leader, leaving} { // each of the two has a pending membership request
+	for _, i := range []int{leader, leaving} { // both servers have a pending membership request, which they keep retrying
 		if strings.Contains(g.log(i), "too many connections") {
-			t.Errorf("server.%d's quorum port is full of questions", i+1)
+			t.Errorf("server.%d logged too many connections on its quorum port", i+1)
 		}
 	}
 	g.kill(leaving)

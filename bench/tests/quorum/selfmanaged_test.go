@@ -35,7 +35,7 @@ func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 	g.agree()
 	for i := range 3 {
 		if strings.Contains(g.log(i), "myid") {
-			t.Errorf("server %d speaks of myid files, of which there are none", i+1)
+			t.Errorf("server %d mentions myid in its log, although a self-managed server has none", i+1)
 		}
 	}
 	g.kill(0, 1, 2)

@@ -75,7 +75,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 	_, err = e.dial(leader, client.Options{Session: conn.SessionID(), Password: make([]byte, wire.PasswordSize)})
 	if !errors.Is(err, client.ErrSessionExpired) {
-		t.Errorf("with a wrong password: %v", err)
+		t.Errorf("resuming with a wrong password = %v, want ErrSessionExpired", err)
 	}
 	require.NoError(e.T, moved.Close(e.within(waitTimeout)))
 	for i := range e.Servers {
@@ -84,7 +84,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 		}
 	}
 	if _, err := e.resume(conn, leader); !errors.Is(err, client.ErrSessionExpired) {
-		t.Errorf("a closed session was resumed: %v", err)
+		t.Errorf("resuming a closed session = %v, want ErrSessionExpired", err)
 	}
 }
 
@@ -106,10 +106,10 @@ func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 		case <-conn.Done():
 			t.Logf("server.%d sends its clients away %v after it was cut off", server+1, time.Since(began).Round(time.Millisecond))
 		case <-time.After(waitTimeout / 2): // shorter than the client's ping interval
-			t.Fatalf("server.%d still has its client", server+1)
+			t.Fatalf("the partitioned server.%d has not disconnected its client", server+1)
 		}
 		if _, err := e.resume(conn, e.others(leader)[1]); err != nil {
-			t.Errorf("elsewhere: %v", err)
+			t.Errorf("resuming the session on another server failed: %v", err)
 		}
 		e.Heal()
 		e.up()
@@ -139,7 +139,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	e.kill(leader)
 	require.NoError(e.T, stays.Sync(e.within(waitTimeout), "/"))
 	if _, err := stays.Create(e.within(waitTimeout), "/news", nil, wire.OpenACL, wire.ModePersistent); err != nil {
-		t.Fatalf("over the same connection: %v", err)
+		t.Fatalf("a create on the same connection failed after the leader change: %v", err)
 	}
 	select {
 	case w := <-events:
@@ -147,23 +147,23 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 			t.Errorf("got event %+v, want NodeCreated for /news", w)
 		}
 	case <-time.After(waitTimeout):
-		t.Error("no event")
+		t.Error("the watch did not fire after the leader change")
 	}
 	for _, path := range []string{"/stays", "/goes", "/orphan"} {
 		if there, early := e.there(at, path), time.Since(abandoned) < sessionTimeout; !there && early {
-			t.Errorf("%s went with its leader", path)
+			t.Errorf("the ephemeral %s was deleted before its session timeout", path)
 		}
 	}
 	<-orphan.Done()
 	e.until("what nobody came back to has expired", waitTimeout, func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
 	if took := time.Since(abandoned); took < sessionTimeout {
-		t.Errorf("it expired after %v", took)
+		t.Errorf("the abandoned session expired after %v, want at least its timeout", took)
 	}
 	if _, err := e.resume(orphan, at); !errors.Is(err, client.ErrSessionExpired) {
-		t.Errorf("an expired session was resumed: %v", err)
+		t.Errorf("resuming an expired session = %v, want ErrSessionExpired", err)
 	}
 	if !e.there(at, "/stays") || stays.Err() != nil {
-		t.Errorf("the session that stayed: %v", stays.Err())
+		t.Errorf("the connected session lost its ephemeral or its connection (error %v)", stays.Err())
 	}
 }
 
@@ -199,7 +199,7 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 			e.writable(at)
 			e.never("the session expires after the pause", sessionTimeout, func() bool { return session.State() == client.Expired })
 			if !e.there(at, ephemeral) {
-				t.Error("the ephemeral is gone")
+				t.Error("the session's ephemeral was deleted after the pause")
 			}
 		})
 	}
@@ -262,7 +262,7 @@ func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	old, err := client.Dial(ctx, client.Options{Servers: []string{e.Addr(behind)}, LastZxidSeen: stat.Mzxid, ConnectTimeout: 500 * time.Millisecond})
 	if err == nil {
 		if data, _, err := old.Get(ctx, mark, false); err == nil && string(data) != "new" {
-			t.Errorf("a client that had seen %v read %q", stat.Mzxid, data)
+			t.Errorf("a client that had seen zxid %v read %q, want \"new\"", stat.Mzxid, data)
 		}
 		old.Abandon()
 	}

@@ -129,7 +129,7 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 			}
 			g.put(1, "/later")
 
-			g.stop(0) // apply the advised remedy
+			g.stop(0) // follow the repair advice in the server's status
 			require.NoError(g.T, os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
 			if out, err := g.troupe("log", "/split", "--below", "--data", g.aside(0)[0]); err != nil || !strings.Contains(out, "/split/2") {
 				t.Errorf("the fenced server's data: %v, %s; want the creation of /split/2", err, out)
@@ -192,7 +192,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}
-	e.stop(1, 2) // apply the advised remedy
+	e.stop(1, 2) // follow the repair advice in the servers' status
 	e.wipe(1, 2)
 	more = []string{"trustEmptyServers=true"}
 	e.up()
@@ -206,7 +206,7 @@ func TestBootstrap_StartAsFollowerJoinsButNeverBootstraps(t *testing.T) {
 	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.begin(1, 2)
 	for _, i := range []int{1, 2} {
-		if e.says(i, `"code":"join_only"`); e.serves(i) { // this event is logged long after initLimit
+		if e.says(i, `"code":"join_only"`); e.serves(i) { // this is logged only after initLimit has passed, by when the server would have bootstrapped
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}

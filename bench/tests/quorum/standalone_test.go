@@ -13,8 +13,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestStandalone_RefusesMemberDataUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses to run standalone. With exported data it
-// may, in an epoch that the others do not reach.
+// TestStandalone_RefusesMemberDataUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses to
+// run standalone. It can run standalone on an export of its data, and then uses an epoch far above the ensemble's.
 func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
@@ -25,9 +25,9 @@ func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	for _, lines := range [][]string{nil, {"server.1=127.0.0.1:2888:3888"}} {
 		spec.Config = lines
 		if s, err := servers.Start(e.within(waitTimeout), spec); err == nil {
-			t.Fatal("it serves alone beside the others", s.Kill())
+			t.Fatal("the member started standalone, want it to refuse", s.Kill())
 		} else if text := err.Error(); !strings.Contains(text, "1 2 3") || !strings.Contains(text, "troupe export") {
-			t.Errorf("it says: %s", text)
+			t.Errorf("the error is %s, want it to name the members and troupe export", text)
 		}
 		zooCfg := filepath.Join(e.Dir(0), "zoo.cfg")
 		if out, err := exec.Command(spec.Binary, "check", zooCfg).CombinedOutput(); err == nil || !strings.Contains(string(out), "1 2 3") {
@@ -38,7 +38,7 @@ func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	require.NoError(e.T, os.WriteFile(growing, []byte("dataDir="+e.data(0)+"\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"+
 		"standaloneEnabled=false\nreconfigEnabled=true\nserver.1=127.0.0.1:2888:3888\n"), 0o600))
 	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would be unavailable") {
-		t.Errorf("troupe check with standaloneEnabled=false: %v, %s", err, out)
+		t.Errorf("troupe check with standaloneEnabled=false: %v, %s; want it to predict unavailability", err, out)
 	}
 	own := servers.ServerSpec{Kind: servers.Troupe, Binary: spec.Binary, Dir: t.TempDir()}
 	if out, err := exec.Command(spec.Binary, "export", filepath.Join(e.Dir(0), "zoo.cfg"), "--to", filepath.Join(own.Dir, "data")).CombinedOutput(); err != nil {
@@ -53,7 +53,7 @@ func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	stat, err := conn.Set(e.within(waitTimeout), mark, nil, client.AnyVersion)
 	require.NoError(e.T, err)
 	if ahead := stat.Mzxid.Epoch(); ahead < 1<<20 {
-		t.Errorf("it writes in epoch %d", ahead)
+		t.Errorf("the standalone server writes in epoch %d, want at least 1<<20", ahead)
 	}
 	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
 
@@ -67,6 +67,6 @@ func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	require.NoError(e.T, os.Rename(old, filepath.Join(own.Dir, "safe")))
 	e.up(0)
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the others have %+v", tree[mark])
+		t.Errorf("the acknowledged write is lost on the other servers: got %+v", tree[mark])
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// Release a337e7b8 lists some pods by IP address, and each pod of a rolling update gets a new one.
+// TestUpgrade_ServersRestartAtNewAddresses upgrades from release a337e7b8, which stores some members by IP address,
+// while each server restarts at a new address, as pods do in a rolling update.
 func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()

@@ -52,9 +52,9 @@ func openCliMt(t *testing.T, addr string) *console {
 	return c
 }
 
-// The C client cli_mt's option to resume a session from a file is broken in 3.8.0:
-// it mistakes fread's item count for a byte count.
-// The test relies on the C library, which resumes the session after a lost connection.
+// TestCliMt_RunsScriptAndResumesSession runs ZooKeeper's C shell cli_mt, whose library resumes the session after a lost
+// connection. The shell's own option to resume a session from a file is not tested, because it is broken in 3.8.0: it
+// mistakes fread's item count for a byte count.
 func TestCliMt_RunsScriptAndResumesSession(t *testing.T) { onEachDeployment(t, cliMtShell) }
 
 func cliMtShell(t *testing.T, f deployment) {
@@ -80,7 +80,7 @@ func cliMtShell(t *testing.T, f deployment) {
 	z.catchUp()
 	_, stat, err := z.Exists("/climt/mine")
 	if err != nil || fmt.Sprintf("%x", stat.EphemeralOwner) != c.bound["session"] {
-		t.Fatalf("owner %x of the ephemeral node, session %s, %v", stat.EphemeralOwner, c.bound["session"], err)
+		t.Fatalf("the ephemeral's owner is %x, want the session %s (error %v)", stat.EphemeralOwner, c.bound["session"], err)
 	}
 	if err := z.Delete("/climt/mine", 0); err != nil {
 		t.Fatal(err)

@@ -33,8 +33,8 @@ func connect(t *testing.T, addr string) *conn {
 	return c
 }
 
-// dial opens a session without waiting for it; it is closed with the test. Addresses have commas
-// between them.
+// dial opens a session without waiting for it to connect, and closes it when the test ends. addr is a comma-separated
+// list of addresses.
 func dial(t *testing.T, addr string, timeout time.Duration) *conn {
 	t.Helper()
 	c := &conn{t: t}
@@ -174,7 +174,7 @@ func (c *conn) awaitClosed(path string) {
 	c.catchUp()
 	for end := time.Now().Add(15 * time.Second); c.exists(path); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			c.t.Fatalf("%s of a closed session is still there", path)
+			c.t.Fatalf("the ephemeral %s still exists after its session was closed", path)
 		}
 	}
 }

@@ -106,7 +106,7 @@ func goZkSilent(t *testing.T, f deployment) {
 	p.refuse(true)
 	other.awaitFired("NodeDeleted /gozk-silent")
 	if lived := time.Since(last); lived < timeout*9/10 {
-		t.Errorf("expired after %s, timeout %s", lived, timeout)
+		t.Errorf("the session expired after %s, want about its timeout of %s", lived, timeout)
 	}
 	p.refuse(false)
 	z.awaitState(zk.StateExpired, 1)

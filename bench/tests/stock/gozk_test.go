@@ -92,7 +92,7 @@ func goZkKinds(t *testing.T, f deployment) {
 	z.mustDelete("/gozk-kinds/s-0000000000")
 	z.mustDelete("/gozk-kinds/s-0000000001")
 	if name := z.mustCreateWith("/gozk-kinds/", "", zk.FlagSequence, worldACL); name != "/gozk-kinds/0000000003" {
-		t.Errorf("after deletes: created %s", name)
+		t.Errorf("a sequential create after deletes returned %s, want number 3", name)
 	}
 
 	z.mustCreateWith("/gozk-kinds/eph", "", zk.FlagEphemeral, worldACL)
@@ -125,7 +125,7 @@ func goZkKinds(t *testing.T, f deployment) {
 	other.awaitClosed("/gozk-kinds/eph")
 	children, _, err := other.Children("/gozk-kinds")
 	if err != nil || !slices.Equal(children, []string{"0000000003"}) {
-		t.Errorf("once the session is closed: %q, %v", children, err)
+		t.Errorf("after the session was closed, the children are %q, %v; want only 0000000003", children, err)
 	}
 }
 
@@ -199,7 +199,7 @@ func goZkMulti(t *testing.T, f deployment) {
 	_, a := z.mustGet("/gozk-multi/a")
 	_, parent := z.mustGet("/gozk-multi")
 	if *got[2].Stat != a || a.Version != 1 || a.Czxid != a.Mzxid || parent.Pzxid != a.Czxid || parent.Cversion != 3 {
-		t.Errorf("all in one zxid: reply %+v, node %+v, parent %+v", *got[2].Stat, a, parent)
+		t.Errorf("want all operations of the multi at one zxid; got reply %+v, node %+v, parent %+v", *got[2].Stat, a, parent)
 	}
 
 	got, err = z.Multi(
@@ -209,14 +209,14 @@ func goZkMulti(t *testing.T, f deployment) {
 	)
 	wantErr(t, "multi with an old version", err, zk.ErrBadVersion)
 	if len(got) != 3 || got[0].Error != nil || !errors.Is(got[1].Error, zk.ErrBadVersion) || got[2].Error == nil {
-		t.Errorf("results of a failed multi: %+v", got)
+		t.Errorf("results of a failed multi = %+v, want OK, BadVersion and an error", got)
 	}
 	children, stat, err := z.Children("/gozk-multi")
 	if err != nil || !slices.Equal(children, []string{"a"}) || *stat != parent {
-		t.Errorf("after a failed multi: %q %+v %v, was %+v", children, stat, err, parent)
+		t.Errorf("after a failed multi, got the children %q, stat %+v, error %v; want only a, and the stat %+v", children, stat, err, parent)
 	}
 	if name := z.mustCreateWith("/gozk-multi/s-", "", zk.FlagSequence, worldACL); name != "/gozk-multi/s-0000000002" {
-		t.Errorf("a failed multi moved the counter: %s", name)
+		t.Errorf("a sequential create after a failed multi returned %s, want number 2", name)
 	}
 	if got, err := z.Multi(); err != nil || len(got) != 0 {
 		t.Errorf("empty Multi = %+v, %v; want no results", got, err)
@@ -273,7 +273,7 @@ func goZkACL(t *testing.T, f deployment) {
 	}
 	masked := append(zk.WorldACL(zk.PermRead), zk.ACL{Perms: zk.PermAdmin | zk.PermWrite, Scheme: "digest", ID: "ann:x"})
 	if acl, _, err := other.GetACL("/gozk-acl/mine"); err != nil || !slices.Equal(acl, masked) {
-		t.Errorf("ACL for others %+v, %v", acl, err)
+		t.Errorf("another user gets the ACL %+v, %v; want the digests masked", acl, err)
 	}
 	_, err = other.Create("/gozk-acl/none", nil, 0, nil)
 	wantErr(t, "empty ACL", err, zk.ErrInvalidACL)
@@ -287,7 +287,7 @@ func goZkLock(t *testing.T, f deployment) {
 	at := shared(t, f)
 	const contenders, rounds = 4, 5
 	var wg sync.WaitGroup
-	var mu sync.Mutex // guards the variables only; the lock under test guards the section
+	var mu sync.Mutex // guards only the test's counters; the critical section relies on the ZooKeeper lock
 	inside, most, entered := 0, 0, 0
 	count := func(by int) {
 		mu.Lock()
@@ -317,7 +317,7 @@ func goZkLock(t *testing.T, f deployment) {
 	}
 	wg.Wait()
 	if most != 1 || entered != contenders*rounds {
-		t.Errorf("%d inside at once, %d entered", most, entered)
+		t.Errorf("%d clients held the lock at once, in %d acquisitions; want 1, and one per contender and round", most, entered)
 	}
 	last := connect(t, at.here).mustCreateWith("/gozk-lock/n-", "", zk.FlagSequence, worldACL)
 	if last != sequenceName("/gozk-lock/n-", contenders*rounds) {

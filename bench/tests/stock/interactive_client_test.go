@@ -21,7 +21,7 @@ import (
 type dialect struct {
 	// event converts a line that shows a watch event to "Type path".
 	event func(line string) (event string, ok bool)
-	// noise says whether to ignore a line. Blank lines always are.
+	// noise reports whether to ignore a line of output. Blank lines are always ignored.
 	noise func(line string) bool
 	// log matches the start of a log line, which another client thread may print in the middle of any other line. It is
 	// nil if the client does not log.
@@ -67,7 +67,7 @@ func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
 		if err := c.child.Kill(); err != nil {
 			t.Error(err)
 		}
-		out.Close() // makes the sort goroutine return
+		out.Close() // closing the pipe ends the goroutine that reads the client's output
 		in.Close()
 	})
 	return c
@@ -177,9 +177,9 @@ func (c *console) expectNothing() {
 	c.t.Helper()
 	select {
 	case line := <-c.lines:
-		c.t.Fatalf("surplus output %q\nafter:\n%s", line, c.transcript())
+		c.t.Fatalf("unexpected output %q\nafter:\n%s", line, c.transcript())
 	case event := <-c.events:
-		c.t.Fatalf("surplus event %q\nafter:\n%s", event, c.transcript())
+		c.t.Fatalf("unexpected event %q\nafter:\n%s", event, c.transcript())
 	default:
 	}
 }
@@ -198,7 +198,7 @@ func (c *console) end() {
 	select {
 	case <-c.child.Exited():
 	case <-time.After(waitTimeout):
-		c.t.Fatalf("the client does not end\nuntil then:\n%s", c.transcript())
+		c.t.Fatalf("the client did not exit\nuntil then:\n%s", c.transcript())
 	}
 }
 

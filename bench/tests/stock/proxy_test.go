@@ -17,7 +17,7 @@ type proxy struct {
 	listener net.Listener
 
 	mu    sync.Mutex
-	next  int  // counts connections
+	next  int  // number of connections so far, for the round robin
 	shut  bool // new connections are refused
 	conns []net.Conn
 	known session
@@ -147,14 +147,14 @@ func (p *proxy) endSession() {
 	}
 	s := p.session()
 	var b []byte
-	b = binary.BigEndian.AppendUint32(b, 4+8+4+8+4+16) // the connect request
+	b = binary.BigEndian.AppendUint32(b, 4+8+4+8+4+16) // length of the connect request
 	b = binary.BigEndian.AppendUint32(b, 0)            // protocol version
 	b = binary.BigEndian.AppendUint64(b, 0)            // last zxid seen
 	b = binary.BigEndian.AppendUint32(b, 10_000)       // timeout, ms
 	b = binary.BigEndian.AppendUint64(b, s.id)
 	b = binary.BigEndian.AppendUint32(b, 16)
 	b = append(b, s.password[:]...)
-	b = binary.BigEndian.AppendUint32(b, 8) // the header of a closeSession
+	b = binary.BigEndian.AppendUint32(b, 8) // length of the closeSession request
 	b = binary.BigEndian.AppendUint32(b, 1)
 	b = binary.BigEndian.AppendUint32(b, 0xFFFFFFF5)
 	if _, err := conn.Write(b); err != nil {

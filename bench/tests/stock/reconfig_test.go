@@ -86,7 +86,7 @@ type follower struct {
 	name    string
 	missing error
 	command func(t *testing.T, addr string) *exec.Cmd
-	again   bool // the client keeps its read-write session until it is told to open a new one
+	again   bool // the client stays on its read-write session until the test tells it to open a new one
 	*console
 }
 

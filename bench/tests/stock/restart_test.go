@@ -233,7 +233,7 @@ func (k *kept) check(t *testing.T, z *conn) {
 	_, _, err := z.Get("/restart/kept/secret")
 	wantErr(t, "get of what is somebody else's", err, zk.ErrNoAuth)
 	if z.exists("/restart/kept/s-0000000003") {
-		t.Error("a deleted node is back")
+		t.Error("a deleted znode exists again after the restart")
 	}
 	name, box := z.mustCreateWith("/restart/kept/s-", "", zk.FlagSequence, worldACL), k.stat["/restart/kept/box"]
 	if _, stat := z.mustGet(name); name != sequenceName("/restart/kept/s-", k.sequence) || stat.Czxid <= box.Czxid {

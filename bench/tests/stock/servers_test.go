@@ -38,8 +38,8 @@ func onEachDeployment(t *testing.T, test func(t *testing.T, f deployment)) {
 // group is one server, or an ensemble.
 type group struct {
 	*servers.Ensemble
-	// The fields here and there are the client addresses of two different followers. For a standalone server both are
-	// its address.
+	// here and there are the client addresses of two different followers. For a standalone server, both are its
+	// address.
 	here, there string
 }
 
@@ -125,7 +125,7 @@ func shared(t *testing.T, f deployment) *group {
 	it := common[f]
 	spec := serverSpec(t, filepath.Join(servertest.SharedDir(), string(f)), sharedConfig...)
 	it.start.Do(func() {
-		// Not the test's context: the servers outlive the test that happens to ask first.
+		// Use a background context, because the shared servers outlive the test that starts them.
 		it.servers, it.failed = launch(context.Background(), f, spec)
 	})
 	if it.failed != nil {

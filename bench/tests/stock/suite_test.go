@@ -60,7 +60,7 @@ func runSuite(t *testing.T, f deployment, cmd *exec.Cmd) {
 	case child.ExitCode() != 0:
 		t.Errorf("exit status = %d, want 0", child.ExitCode())
 	case cases == 0 || announced != fmt.Sprint(cases):
-		t.Errorf("%d cases told, %q announced", cases, announced)
+		t.Errorf("the suite reported %d cases, want the %q that it announced", cases, announced)
 	}
 	if t.Failed() {
 		t.Logf("also printed:\n%s", log.String())

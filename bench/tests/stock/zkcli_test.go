@@ -55,7 +55,7 @@ func zkCliShell(t *testing.T, f deployment) {
 	c.deployment = f
 	c.follow(testdata(t, "zkcli.txt"))
 	c.say("quit")
-	c.end() // whether it still prints its last event, Closed, is a race in zkCli
+	c.end() // the final Closed event is not checked, because zkCli may exit before it prints it
 	if code := c.child.ExitCode(); code != 0 {
 		t.Errorf("exit status = %d, want 0", code)
 	}

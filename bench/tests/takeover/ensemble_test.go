@@ -152,7 +152,7 @@ func (c *cluster) each(cases map[string]func(*cluster)) {
 	}
 }
 
-// as rebinds the servers to another test.
+// as makes the servers report their failures to another test.
 func (c *cluster) as(t *testing.T) {
 	c.T = t
 	for _, s := range c.sites {
@@ -272,7 +272,7 @@ func TestEnsemble_ImportConvergesOnUncommittedWrite(t *testing.T) {
 	wait.Until(t, "the leader logs it", func() bool { return c.sites[l].logged("/lost") })
 	c.kill(0, 1, 2)
 	if err := <-told; err == nil {
-		t.Fatal("somebody was told that it is there")
+		t.Fatal("the write was acknowledged without a quorum")
 	}
 	c.begin(servers.Troupe, others...)
 	c.serve(others...)
@@ -281,8 +281,8 @@ func TestEnsemble_ImportConvergesOnUncommittedWrite(t *testing.T) {
 	c.begin(servers.Troupe, l)
 	c.serve(l)
 	c.has(l, "/all", "/new")
-	if there := c.exists(l, "/lost"); there != c.exists(others[0], "/lost") { // a server may log a little while it is being stopped
-		t.Errorf("what nobody was told of: at the old leader %v, and not so at the others", there)
+	if there := c.exists(l, "/lost"); there != c.exists(others[0], "/lost") { // either outcome is valid, since a follower may have logged the write while it was being stopped
+		t.Errorf("the unacknowledged write exists = %v on the old leader, want the same as on the other servers", there)
 	}
 }
 

@@ -78,7 +78,7 @@ func TestExport_ReportsSessionsThatCannotResume(t *testing.T) {
 	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/e", nil, wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(s.T, err)
 	if out, err := exec.Command(servertest.TroupeBinary(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
-		t.Errorf("a server that runs is exported: %v, %s", err, out)
+		t.Errorf("export of a running server = %v, %s; want a refusal", err, out)
 	}
 	require.NoError(s.T, s.Kill())
 	if out := s.export(back); !strings.Contains(out, "1 "+lost) || strings.Contains(out, "myid") {
@@ -104,7 +104,7 @@ func TestExport_WarnsOfMissingMyID(t *testing.T) {
 			require.NoError(s.T, os.WriteFile(filepath.Join(data, "myid"), []byte("1\n"), 0o600))
 		}
 		if out := s.export(back); strings.Contains(out, filepath.Join(data, "myid")) == there {
-			t.Errorf("with myid there: %v: it says %s", there, out)
+			t.Errorf("myid exists = %v, output: %s; want a warning only if it is missing", there, out)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 	realServers(t)
 	for _, v := range []struct {
 		version                string
-		containers, ttl, there bool // what the version supports, and whether the rollback is tested
+		containers, ttl, there bool // whether this ZooKeeper version supports containers and TTL znodes, and whether to test the rollback
 		often                  bool
 	}{
 		{"3.4.14", false, false, true, false}, {"3.5.3-beta", true, true, false, false}, {"3.5.10", true, true, false, false},
@@ -43,12 +43,12 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 			f.checkImported(was, id)
 			note := filepath.Join(s.dir, "data", "version-2.is-old.txt")
 			if err := os.Remove(note); err != nil {
-				t.Errorf("jobs that copy the old files aren't warned: %v", err)
+				t.Errorf("the notice for jobs that copy the old files is missing: %v", err)
 			}
 			require.NoError(s.T, s.Kill())
 			s.troupe()
 			if _, err := os.Stat(note); err != nil {
-				t.Errorf("they aren't after the upgrade of a release that wrote no such file: %v", err)
+				t.Errorf("the notice was not written again at the next start: %v", err)
 			}
 			f.checkImported(s.dump(), id)
 			if now := s.sums(); !maps.Equal(files, now) {
@@ -107,7 +107,7 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 		return err != nil
 	})
 	if lived := time.Since(began); lived < timeout || !errors.Is(err, wire.NoNode) {
-		t.Errorf("it ended after %v: %v", lived, err)
+		t.Errorf("the imported session ended after %v with %v, want NoNode after its full timeout", lived, err)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
 			got := s.dump()
 			for path, value := range told {
 				if got[path].data != value && !newer(got[path].data, value) {
-					t.Errorf("%s is %q, and a client was told %q", path, got[path].data, value)
+					t.Errorf("%s = %q, want the acknowledged value %q or a later one", path, got[path].data, value)
 				}
 			}
 			log := s.log()

@@ -59,14 +59,14 @@ func interrupt(t *testing.T, after time.Duration) {
 	failed, said := cmd.Wait(), string(rest)+errs.String()
 	t.Logf("%s%v", said, failed)
 	if strings.Contains(said, "still at work") {
-		said, _ = h.result(0) // only its output is checked
+		said, _ = h.result(0) // the error is ignored: the switch below checks the output
 	}
 	switch {
 	case failed == nil, strings.Contains(said, "Taken over"): // the signal may have arrived just as the command finished
 	case strings.Contains(said, "nothing has changed"):
 		time.Sleep(time.Second) // a takeover that had continued would have finished by now
 		if h.leads() {
-			t.Fatal("the takeover has gone on")
+			t.Fatal("the takeover continued, although the command reported that it had stopped")
 		}
 		if _, err := h.takeOver(0, "--reconfigure"); err != nil {
 			t.Error(err)

@@ -58,14 +58,14 @@ func killAll(t *testing.T, size int, after time.Duration) {
 	}
 	h.begin(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
-	<-asked // the command has ended
+	<-asked // wait for the takeover command to exit
 	out, first := h.result(0)
 	t.Logf("the old ensemble has handed over: %t", first == nil)
 	if first == nil {
 		h.leader()
 	}
 	if first != nil && (h.leads() || !strings.Contains(out, "nothing has changed")) {
-		t.Errorf("a new server leads: %t, and the command says %q", h.leads(), out)
+		t.Errorf("a new server leads = %t, output %q; want no leader, and \"nothing has changed\"", h.leads(), out)
 	}
 	h.put(1, "/after")
 	h.has(2, "/before", "/after")

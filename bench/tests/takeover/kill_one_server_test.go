@@ -84,7 +84,7 @@ func killDuring(t *testing.T, reconfigure bool, who killed, after time.Duration)
 	}
 	for end := time.Now().Add(waitTimeout); err != nil && !h.leads(); time.Sleep(500 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("it can't be taken over any more")
+			t.Fatal("timed out retrying the takeover after the kill")
 		}
 		_, err = h.takeOver(0, args...)
 	}

@@ -235,10 +235,10 @@ func TestTakeover_ByClosedClientPorts(t *testing.T) {
 	}
 	o.shut(leader)
 	h.serve(0, 1, 2)
-	l.writes() // otherwise the pause of the old leader's restart would count towards the cutover
-	t.Logf("the longest pause while the doors were shut: %v", l.pauses())
+	l.writes() // wait for writes, so that the stall from the old leader's restart is not counted as part of the cutover
+	t.Logf("the longest pause while the old client ports were closed: %v", l.pauses())
 	if out, err := h.takeOver(0, "--closed", strings.Join(o.addresses(2)[1:], ",")); err == nil || !strings.Contains(out, "has 3 servers") {
-		t.Errorf("with one server forgotten: %v", err)
+		t.Errorf("takeover with one old server missing from --closed = %v, want a refusal", err)
 	}
 	if _, err := h.takeOver(0, closed...); err != nil {
 		t.Fatal(err)

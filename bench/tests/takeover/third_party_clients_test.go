@@ -17,7 +17,8 @@ import (
 	"troupe/wire/client"
 )
 
-// thirdPartyClient is a client of another project. It writes until it sees the stop znode and a write is acknowledged.
+// thirdPartyClient is a client that uses a third-party ZooKeeper library. It keeps writing until the znode that tells
+// it to stop exists, and one more write is acknowledged.
 type thirdPartyClient struct {
 	name string
 	said <-chan string // the client's output lines; the last one reports its acknowledged writes
@@ -30,7 +31,7 @@ func (f thirdPartyClient) next(t *testing.T, what string) string {
 	case line := <-f.said:
 		return line
 	case <-time.After(waitTimeout):
-		t.Fatalf("not within %v: %s %s", waitTimeout, f.name, what)
+		t.Fatalf("timed out after %v waiting for: %s %s", waitTimeout, f.name, what)
 		return ""
 	}
 }
@@ -153,7 +154,7 @@ func checkThirdPartyClients(t *testing.T, all []thirdPartyClient, servers []stri
 		}
 		own, err := c.Exists(t.Context(), "/foreign/"+f.name+"-own", false)
 		if string(data) != fmt.Sprint(counted) || before != after || err != nil || int64(own.EphemeralOwner) != before {
-			t.Errorf("%s says %q; the servers have %s, and its ephemeral is of %v, %v", f.name, said, data, own.EphemeralOwner, err)
+			t.Errorf("%s reports %q; the servers have the value %s and the ephemeral owner %v (error %v); want both to match", f.name, said, data, own.EphemeralOwner, err)
 		}
 	}
 }
