@@ -25,7 +25,7 @@ func FuzzCurrent(f *testing.F) {
 			t.Fatalf("%q decodes as generation %d, which encodes differently", b, p)
 		}
 		if q, ok := parseGeneration(stateName, p.name(stateName)); !ok || q != p {
-			t.Fatalf("%d is read back as %d", p, q)
+			t.Fatalf("the directory name of generation %d is parsed as %d, want the same number", p, q)
 		}
 	})
 }

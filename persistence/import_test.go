@@ -96,7 +96,7 @@ func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 			disk.ClearFaults()
 			there, err := allImported(o)
 			if err != nil || failed == nil && !there {
-				t.Fatalf("%s %d: %v, then %v, %v", op, n, failed, there, err)
+				t.Fatalf("failing %s %d: Import = %v, then data present = %v, error %v; want all data if Import succeeded, and no error", op, n, failed, there, err)
 			}
 		}
 	}

@@ -75,10 +75,10 @@ func TestOpenFiles_CreatesDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := OpenLog(filepath.Join(file, "log"), Options{}); err == nil {
-		t.Error("made a directory below a file")
+		t.Error("OpenLog below a regular file succeeded, want an error")
 	}
 	if _, _, err := OpenLog(file, Options{}); err == nil {
-		t.Error("opened a file as a directory")
+		t.Error("OpenLog of a regular file succeeded, want an error")
 	}
 }
 
@@ -107,6 +107,6 @@ func TestOpen_LocksActiveGeneration(t *testing.T) {
 		t.Error(err)
 	}
 	if err := h.removeUnused(firstGeneration); !errors.Is(err, diskerr.ErrInUse) {
-		t.Errorf("opening a generation that is no longer active: %v", err)
+		t.Errorf("removeUnused for a generation that is no longer active = %v, want ErrInUse", err)
 	}
 }

@@ -183,7 +183,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	}
 	defer s.Close()
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
-		t.Errorf("an empty log has epoch ends: %v, %v", ends, err)
+		t.Errorf("EpochEnds of an empty log = %v, %v; want none", ends, err)
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: received + 1}}, received)
 	l.Close()
@@ -267,7 +267,7 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 		})
 	t.Log(outcomes)
 	if len(outcomes) != 6 {
-		t.Errorf("some outcomes are missing: %v", outcomes)
+		t.Errorf("the crashes produced the outcomes %v, want 6 different ones", outcomes)
 	}
 }
 
@@ -294,11 +294,11 @@ func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 			}
 			renewed, lerr := whichPair("data", "logs", onDisk(left), nil)
 			if lerr != nil || err == nil && !renewed {
-				t.Errorf("%s %d: %v, then %v, renewed %v", op, n, err, lerr, renewed)
+				t.Errorf("failing %s %d: receiving = %v, reopening = %v, new snapshot active = %v; want a clean reopening, with the new snapshot if receiving succeeded", op, n, err, lerr, renewed)
 			}
 		}
 		if failed == 0 && op != faultfs.Remove {
-			t.Errorf("%s: no failure was reported", op)
+			t.Errorf("%s: no injected failure was reported, want at least one", op)
 		}
 	}
 }
@@ -331,7 +331,7 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 	over := makeChunk(1, false, "n/a")
 	refused("a key of the chunk before", over)
 	if err := in.Finish(1, 1, "", true); err == nil {
-		t.Error("finished without the last chunk")
+		t.Error("Finish without the last chunk succeeded, want an error")
 	}
 	for _, c := range chunks[1:] {
 		if err := in.Put(c); err != nil {
@@ -344,7 +344,7 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := in.Finish(1, 1, "", true); err == nil {
-		t.Error("finished after Abort")
+		t.Error("Finish after Abort succeeded, want an error")
 	}
 	refused("a chunk after Abort", chunks[0])
 }
@@ -368,7 +368,7 @@ func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	}
 	left.SetQuota(left.UsedBytes())
 	if renewed, err := whichPair("data", "logs", onDisk(left), nil); renewed || err != nil {
-		t.Errorf("the new generation is active: %v, %v", renewed, err)
+		t.Errorf("received snapshot active = %v, error %v; want false and nil", renewed, err)
 	}
 }
 

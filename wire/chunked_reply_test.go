@@ -46,14 +46,14 @@ func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 			from := pieces.Len()
 			at = p.EncodeChunk(&pieces, at)
 			if _, multi := p.(*MultiReadReply); !multi && pieces.Len()-from > ChunkSize+1200 {
-				t.Errorf("%T: a piece of %d bytes", p, pieces.Len()-from)
+				t.Errorf("%T: a chunk has %d bytes, want about ChunkSize", p, pieces.Len()-from)
 			}
 		}
 		if !bytes.Equal(whole.Bytes(), pieces.Bytes()) {
 			t.Errorf("%T of %d bytes differs in %d pieces", p, whole.Len(), count)
 		}
 		if p.Size() > 4*ChunkSize && count < 3 {
-			t.Errorf("%T of %d bytes comes in %d pieces", p, p.Size(), count)
+			t.Errorf("%T of %d bytes is encoded in %d chunks, want at least 3", p, p.Size(), count)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestConnect_RoundTrip(t *testing.T) {
 		}
 		for n := range whole {
 			if _, err := DecodeConnectRequest(whole[:n]); err == nil {
-				t.Errorf("%d of %d bytes are taken", n, len(whole))
+				t.Errorf("a connect request truncated to %d of %d bytes was accepted, want an error", n, len(whole))
 			}
 		}
 	}
@@ -46,7 +46,7 @@ func TestConnect_RoundTrip(t *testing.T) {
 		}
 		for n := range 16 {
 			if _, err := DecodeConnectResponse(e.Bytes()[4 : 4+n]); err == nil {
-				t.Errorf("%d bytes are taken", n)
+				t.Errorf("a connect response truncated to %d bytes was accepted, want an error", n)
 			}
 		}
 	}
@@ -76,6 +76,6 @@ func TestConnect_BytesOnTheWire(t *testing.T) {
 		t.Errorf("connect request = %+v, %v; want read-only, no password, last zxid -1 and a timeout of 30000", req, err)
 	}
 	if _, err := DecodeConnectRequest(unhex(t, `00000000 0000000000000000 00007530 0000000000000000 fffffffe 00`)); err == nil {
-		t.Error("a password of length -2 is taken")
+		t.Error("a password of length -2 was accepted, want an error")
 	}
 }

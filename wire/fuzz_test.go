@@ -32,7 +32,7 @@ func FuzzDecodeRequest(f *testing.F) {
 			return
 		}
 		if r.Op() != OpCode(op) {
-			t.Fatalf("%v decoded as %v", OpCode(op), r.Op())
+			t.Fatalf("a request with opcode %v decoded as %v, want the same opcode", OpCode(op), r.Op())
 		}
 		if again, err := DecodeRequest(r.Op(), encodeRequest(r)); err != nil || !reflect.DeepEqual(again, r) {
 			t.Fatalf("%+v came back as %+v, %v", r, again, err)
@@ -98,7 +98,7 @@ func FuzzValidPath(f *testing.F) {
 		}
 		if ValidPath(p) && p != "/" {
 			if parent, name := SplitPath(p); !ValidPath(parent) || !ValidPath("/"+name) {
-				t.Fatalf("%q is split into %q and %q", p, parent, name)
+				t.Fatalf("SplitPath(%q) = %q, %q; want a valid parent and name", p, parent, name)
 			}
 		}
 	})

@@ -19,7 +19,7 @@ func TestOpCode_HasNameAndWriteFlag(t *testing.T) {
 			t.Errorf("%d has no name", op)
 		}
 		if other, taken := names[op.String()]; taken {
-			t.Errorf("%d and %d are both %v", op, other, op)
+			t.Errorf("the opcodes %d and %d are both named %v, want distinct names", op, other, op)
 		}
 		names[op.String()] = op
 	})

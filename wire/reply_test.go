@@ -42,7 +42,7 @@ func TestReply_IsDecodableForEveryClientRequest(t *testing.T) {
 		case OpSasl: // wire/client decodes these replies itself
 		default:
 			if !seen[op] {
-				t.Errorf("no reply to %v", op)
+				t.Errorf("sampleReplies has no reply to %v", op)
 			}
 		}
 	}

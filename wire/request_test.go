@@ -58,7 +58,7 @@ func TestSampleRequests_CoverEveryOperation(t *testing.T) {
 			t.Errorf("%v has a request: %t, and a sample in sampleRequests: %t", op, empty != nil, seen[op])
 		}
 		if empty != nil && empty().Op() != op {
-			t.Errorf("a request for %v says that it is %v", op, empty().Op())
+			t.Errorf("the empty request for %v has Op() = %v, want the same opcode", op, empty().Op())
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestPathOf_ReturnsRequestPath(t *testing.T) {
 		}
 	}
 	if got := PathAtStart(999, body); got != "" {
-		t.Errorf("an unknown operation is about %q", got)
+		t.Errorf("PathAtStart of an unknown operation = %q, want none", got)
 	}
 }
 
@@ -168,13 +168,13 @@ func TestDecodeRequest_HandlesNullPathsLikeZooKeeper(t *testing.T) {
 	} {
 		r, err := DecodeRequest(c.op, unhex(t, null+c.rest))
 		if (err != nil) != c.malformed {
-			t.Errorf("%v of a null path: %v", c.op, err)
+			t.Errorf("%v with a null path: error %v, want an error: %t", c.op, err, c.malformed)
 		}
 		if c.op.IsWrite() && reflect.ValueOf(r).Elem().FieldByName("Path").String() != NullPath {
-			t.Errorf("%v of a null path came as %+v", c.op, r)
+			t.Errorf("%v with a null path decoded as %+v, want NullPath", c.op, r)
 		}
 		if _, err := DecodeRequest(c.op, unhex(t, "fffffffe"+c.rest)); !errors.Is(err, ErrShort) {
-			t.Errorf("%v of a path of length -2: %v", c.op, err)
+			t.Errorf("%v with a path of length -2: error %v, want ErrShort", c.op, err)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func TestDecodeRequest_RejectsNullACLInMulti(t *testing.T) {
 		}
 		_, err := DecodeRequest(OpMulti, unhex(t, member+"ffffffff 01 ffffffff"))
 		if errors.Is(err, ErrNullACL) != c.refused || !c.refused && err != nil {
-			t.Errorf("%v with the ACL %s: %v", c.op, c.acl, err)
+			t.Errorf("%v with the ACL %s: error %v, want ErrNullACL: %t", c.op, c.acl, err, c.refused)
 		}
 	}
 }
@@ -307,6 +307,6 @@ func TestEncoder_PrefixesFramesWithLength(t *testing.T) {
 		t.Errorf("frames = %x, want %s", e.Bytes(), want)
 	}
 	if e.Reset(); e.Len() != 0 {
-		t.Errorf("%d bytes are left after Reset", e.Len())
+		t.Errorf("Len after Reset = %d, want 0", e.Len())
 	}
 }

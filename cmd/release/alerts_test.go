@@ -27,7 +27,7 @@ func TestAlerts_EachRuleHasAFiringTest(t *testing.T) {
 	tests := readFile(t, "testdata/alerts_test.yml") + readFile(t, "testdata/alerts_slow_test.yml")
 	for _, m := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(readFile(t, "chart/monitoring/alerts.yml"), -1) {
 		if !strings.Contains(tests, `alertname="`+m[1]+`"`) {
-			t.Errorf("no test expects %s", m[1])
+			t.Errorf("no promtool test expects the alert %s to fire", m[1])
 		}
 	}
 }

@@ -29,7 +29,7 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	m.run(`dpkg --install /mnt/troupe.deb </dev/null`)
 	if got := m.run(`head -1 /etc/troupe/zoo.cfg; ls /etc/troupe; stat -c %U:%G /var/lib/troupe/*; troupe version`); !strings.HasPrefix(got, "# mine\nzoo.cfg\ntroupe:troupe\n") ||
 		strings.Contains(got, "root") || !strings.Contains(got, lastCommit(t)) {
-		t.Errorf("after the installation:\n%s", got)
+		t.Errorf("after the installation: got\n%s\nwant the existing zoo.cfg kept, the data owned by troupe, and the last commit's version", got)
 	}
 	m.run(`grep -q 'Mozilla Public License' /usr/share/doc/troupe/copyright; bash -c '. /usr/share/bash-completion/completions/troupe; complete -p troupe'`)
 	if said := m.run(`systemd-analyze verify --man=no /usr/lib/systemd/system/troupe.service /usr/lib/systemd/system/troupe-backup.service 2>&1`); strings.Contains(said, "troupe") {
@@ -47,10 +47,10 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 		t.Fatal("the unit's server does not report that it is ready:\n" + m.run("cat /var/log/troupe/troupe.log"))
 	}
 	if got := m.run(`zkCli.sh get /kept; zkServer.sh status; ` + askSrvr); !strings.Contains(got, "\nvalue\n") || !strings.Contains(got, "Mode: standalone") || !strings.Contains(got, ", built on 20") {
-		t.Errorf("the server on the old data: %s", got)
+		t.Errorf("server on the old release's data: got %s, want the old znode, standalone mode and a build date", got)
 	}
 	if owner := m.run(`stat -c %U /proc/$(cat /var/lib/troupe/troupe_server.pid)`); owner != "troupe\n" {
-		t.Errorf("the server runs as %s", owner)
+		t.Errorf("the server runs as user %q, want troupe", owner)
 	}
 	m.run(`logrotate --force /etc/logrotate.d/troupe; zkServer.sh stop; test -s /var/log/troupe/troupe.log.1`)
 

@@ -76,7 +76,7 @@ func (c *container) start(t *testing.T) (stop func()) {
 		t.Helper()
 		first := child(t, cmd.Process.Pid)
 		if first <= 1 {
-			t.Fatal("the container has ended")
+			t.Fatal("the container has exited, want it to be running")
 		}
 		if err := syscall.Kill(first, syscall.SIGTERM); err != nil {
 			t.Fatal(err)

@@ -53,7 +53,7 @@ func TestPlatforms_AllTypeCheck(t *testing.T) {
 			}
 		})
 		if seen < 10 {
-			t.Errorf("%s: only %d packages were checked", platform, seen)
+			t.Errorf("%s: %d packages were type-checked, want at least 10", platform, seen)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	output(t, exec.Command("tar", "-xzf", archive, "-C", home, "--strip-components=1"))
 	binary := filepath.Join(home, "bin", "troupe")
 	if said := output(t, exec.Command(binary, "version")); !strings.Contains(said, lastCommit(t)) {
-		t.Errorf("%s; the commit is %s", said, lastCommit(t))
+		t.Errorf("troupe version printed %s, want the commit %s", said, lastCommit(t))
 	}
 	if said := output(t, exec.Command(filepath.Join(home, "bin", "zkServer.sh"), "version")); !strings.Contains(said, ", built on 20") {
 		t.Errorf("version = %q, want a build date", said)
@@ -111,7 +111,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	}
 	if bill, err := os.ReadFile(released(t, "*.cdx.json")); err != nil || !strings.Contains(string(bill), `"pkg:golang/github.com/syndtr/goleveldb@`) ||
 		!strings.Contains(string(bill), `"pkg:golang/stdlib@1.`) {
-		t.Errorf("bill of materials: %v %s", err, bill)
+		t.Errorf("SBOM: error %v, content %s; want entries for goleveldb and Go's standard library", err, bill)
 	}
 
 	info, err := os.Stat(binary)

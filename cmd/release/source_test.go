@@ -69,6 +69,6 @@ func (s *source) installed(t *testing.T) {
 	cmd := exec.Command(filepath.Join(s.bin, "troupe"), "version")
 	cmd.Dir = "/"
 	if said := output(t, cmd); !strings.Contains(said, lastCommit(t)) {
-		t.Errorf("%s; the commit is %s", said, lastCommit(t))
+		t.Errorf("troupe version printed %s, want the commit %s", said, lastCommit(t))
 	}
 }

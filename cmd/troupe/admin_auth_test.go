@@ -107,7 +107,7 @@ func editInConsole(t *testing.T, port string) {
 			t.Fatal(err)
 		}
 		if _ = a.Body.Close(); a.StatusCode != http.StatusOK {
-			t.Errorf("%s in the console: %s", one[0], a.Status)
+			t.Errorf("%s in the console: got status %s, want 200", one[0], a.Status)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func TestBackup_SendsNoPasswordToImpostor(t *testing.T) {
 	expect(t, 1, "the password is not sent", "backup", configOf(s), "--to", to, "--auth", "digest:super:test")
 	for n := len(heard); n > 0; n-- {
 		if text := <-heard; strings.Contains(text, "super:test") {
-			t.Errorf("the other program gets %q", text)
+			t.Errorf("the impostor on the admin port received the password: %q", text)
 		}
 	}
 }

@@ -168,7 +168,7 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 			t.Errorf("%srestart = status %d, %q; want 1 and FAILED TO START", line, status, out)
 		}
 		if now := holder(t, filepath.Join(home, "data")); now != pid {
-			t.Errorf("%sprocess %d serves, not %d", line, now, pid)
+			t.Errorf("%sthe server's pid is %d, want %d as before", line, now, pid)
 		}
 	}
 }

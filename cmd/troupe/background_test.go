@@ -88,7 +88,7 @@ func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 		}
 		log := logLines(t, daemon.LogFilePath(dir))
 		if last := log[len(log)-1]; last.Level != "error" || !strings.Contains(last.Error, "address already in use") {
-			t.Errorf("the log's last line is %+v", last)
+			t.Errorf("the log's last line is %+v, want an error that the address is already in use", last)
 		}
 	}
 }
@@ -129,14 +129,14 @@ func TestSignals_ReopenTheLogAndLogGoroutines(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("there is no new log file")
+			t.Fatal("the server did not create a new log file")
 		}
 	}
 	signalTo(t, pid, syscall.SIGQUIT)
 	waitLogged(t, log, "SIGQUIT", "goroutine 1 [")
 	expect(t, 0, "Mode: standalone\n", "status", cfg)
 	if now := holder(t, data); now != pid {
-		t.Errorf("process %d serves, not %d", now, pid)
+		t.Errorf("the server's pid is %d, want %d as before", now, pid)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestStart_WarnsIfAdminPortIsInUse(t *testing.T) {
 	port := adminPort(t)
 	cfg, _ := backgroundConfig(t, "admin.serverAddress=127.0.0.1", port)
 	if status, out, errs := command(t, "start", cfg); status != 0 || strings.Contains(errs, warning) {
-		t.Fatalf("while the port is free: status %d, %s%s", status, out, errs)
+		t.Fatalf("start with a free admin port: status %d, output %s%s; want status 0 and no warning", status, out, errs)
 	}
 	expect(t, 0, "STOPPED\n", "stop", cfg)
 	ln, err := net.Listen("tcp", "127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort="))

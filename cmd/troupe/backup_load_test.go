@@ -81,7 +81,7 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 		t.Errorf("restored to %v, want %v", at, some)
 	}
 	if at := restoreAll(t, e, l, to); at < some {
-		t.Errorf("the backup ends at %v, and %v was acknowledged before it began", at, some)
+		t.Errorf("the backup ends at %v, want at least %v, which was acknowledged before it began", at, some)
 	}
 }
 

@@ -214,7 +214,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.LogsAsOfRestore(wire.Zxid(r.Replay.Zxid)))
 	for name, account := range load.RequestLogs() {
 		if account.LastAckedZxid() > wire.Zxid(r.Replay.Zxid) {
-			t.Errorf("%s was acknowledged %v, and the backup ends at %v", name, account.LastAckedZxid(), r.Replay.Zxid)
+			t.Errorf("client %s had %v acknowledged, but the backup ends earlier, at %v", name, account.LastAckedZxid(), r.Replay.Zxid)
 		}
 	}
 	text, _ := os.ReadFile(log) // cannot fail: the log was read before

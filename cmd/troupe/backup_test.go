@@ -73,7 +73,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		}
 	}
 	if taken != 1 {
-		t.Fatalf("%d backups were taken", taken)
+		t.Fatalf("%d backups succeeded, want 1", taken)
 	}
 	create(t, c, "/later", wire.ModePersistent)
 	seen := c.LastZxid()
@@ -81,7 +81,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	kill()
 	for _, s := range e.Servers {
 		if status, out, errs := command(t, "restore", configOf(s), "--from", to); status != 1 || !strings.Contains(errs, "the backup is older") {
-			t.Errorf("without --replace: status %d, %s%s", status, out, errs)
+			t.Errorf("restore without --replace: status %d, output %s%s; want status 1 and that the backup is older", status, out, errs)
 		}
 		if status, out, errs := command(t, "restore", configOf(s), "--from", to, "--replace"); status != 0 || errs != "" {
 			t.Fatalf("restore = status %d, %s%s; want success without warnings", status, out, errs)
@@ -96,11 +96,11 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		}
 	}
 	if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/later", false); !errors.Is(err, wire.NoNode) {
-		t.Errorf("a znode from after the backup: %v", err)
+		t.Errorf("Get of a znode created after the backup = %v, want NoNode", err)
 	}
 	create(t, c, "/next", wire.ModePersistent)
 	if c.LastZxid().Epoch() <= seen.Epoch()+1 {
-		t.Errorf("after the restore the zxid is %v, and before it was %v", c.LastZxid(), seen)
+		t.Errorf("the zxid after the restore is %v, want it more than one epoch above %v", c.LastZxid(), seen)
 	}
 	// If only one server is restored from the backup, that server reports the conflict, and the others keep serving
 	// their newer data.
@@ -192,7 +192,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 	}
 	expect(t, 1, "is missing", "restore", configOf(s), "--from", to, "--replace")
 	if names, err := os.ReadDir(filepath.Join(s.Dir, "data")); err != nil || len(names) != 1 || names[0].Name() != "troupe" {
-		t.Errorf("the data directory has %v, %v", names, err)
+		t.Errorf("the data directory has %v (error %v), want only troupe", names, err)
 	}
 	left := filepath.Join(s.Dir, "data", "troupe.restoring") // the directory that a killed restore leaves behind
 	if err := errors.Join(os.MkdirAll(filepath.Join(left, "troupe", "state"), 0o700)); err != nil {

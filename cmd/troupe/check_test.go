@@ -51,12 +51,12 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 			errs = strings.ReplaceAll(errs, path, "@")
 			if status != c.status || !strings.HasPrefix(errs, c.errs) || (c.errs == "") != (errs == "") || (out == "") != (status == 1) ||
 				strings.Contains(out, "4lw.commands.whitelist lacks srst") != (c.name == "fine, with data") {
-				t.Errorf("status %d, out %q, errors %q", status, out, errs)
+				t.Errorf("got status %d, stdout %q, stderr %q; want the outcome of %+v", status, out, errs, c)
 			}
 		})
 	}
 	if _, err := os.Stat(filepath.Join(dir, "new")); err == nil {
-		t.Error("a check has created a directory")
+		t.Error("'troupe check' created a data directory, want no change")
 	}
 }
 

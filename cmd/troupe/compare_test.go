@@ -43,7 +43,7 @@ func TestCompare_PipelinesReads(t *testing.T) {
 		t.Errorf("status %d, %s%s, want %s", status, out, errs, want)
 	}
 	if n := delays.Load(); n > parents*kids/10 {
-		t.Errorf("it has waited for the line %d times", n)
+		t.Errorf("the comparison took %d network round trips, want at most %d", n, parents*kids/10)
 	}
 }
 

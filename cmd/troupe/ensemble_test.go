@@ -34,7 +34,7 @@ func freeBase(t *testing.T) int {
 		}
 		servers.ReleasePorts(ports[:claimed]...)
 	}
-	t.Fatal("no room for an ensemble")
+	t.Fatal("found no free range of ports for an ensemble")
 	return 0
 }
 
@@ -114,7 +114,7 @@ func awaitExit(t *testing.T, pid int) {
 			return // the process has exited, and is a zombie that nothing reaps in this environment
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("process %d is left", pid)
+			t.Fatalf("timed out waiting for process %d to exit", pid)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
 	select {
 	case <-e.child.Exited():
 	case <-time.After(testTimeout):
-		t.Fatal("it does not end")
+		t.Fatal("timed out waiting for 'troupe ensemble' to exit")
 	}
 	if e.child.ExitCode() != 0 {
 		t.Errorf("exit status = %d, want 0", e.child.ExitCode())
@@ -186,7 +186,7 @@ func TestEnsemble_RestoredServersRejoin(t *testing.T) {
 	select {
 	case <-e.child.Exited():
 	case <-time.After(testTimeout):
-		t.Fatal("it does not end")
+		t.Fatal("timed out waiting for 'troupe ensemble' to exit")
 	}
 	if e.child.ExitCode() != 0 {
 		t.Errorf("exit status = %d, want 0", e.child.ExitCode())

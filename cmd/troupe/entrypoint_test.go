@@ -51,7 +51,7 @@ func newPod(t *testing.T, env ...string) *pod {
 			t.Fatal(err)
 		}
 		if os.Getuid() == 0 && os.Chown(filepath.Join(dir, name), nobody, nobody) != nil {
-			t.Fatal("can't give a folder away")
+			t.Fatal("cannot chown a directory to the user nobody")
 		}
 	}
 	return &pod{t, dir, append([]string{"PATH=" + os.Getenv("PATH"), "ZOO_CONF_DIR=" + filepath.Join(dir, "conf"), "ZOO_DATA_DIR=" + filepath.Join(dir, "data"),
@@ -155,6 +155,6 @@ func TestEntrypoint_RefusesUnsupportedVariable(t *testing.T) {
 	p := newPod(t, "ZOO_ENABLE_AUTH=yes", "ZOO_SERVER_USERS=bob")
 	p.awaitOutput("ZOO_SERVER_PASSWORDS", "docker-entrypoint.sh", "zkServer.sh", "start-foreground")
 	if _, err := os.Stat(filepath.Join(p.dir, "conf", "zoo.cfg")); err == nil {
-		t.Error("there is a zoo.cfg")
+		t.Error("the refused start wrote a zoo.cfg, want none")
 	}
 }

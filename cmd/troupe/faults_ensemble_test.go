@@ -83,7 +83,7 @@ func (e *faultyEnsemble) writeUntil(until func() bool, what string) {
 	e.Helper()
 	for deadline := time.Now().Add(testTimeout); !until(); {
 		if e.write(); time.Now().After(deadline) {
-			e.Fatalf("it does not happen that %s", what)
+			e.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func (e *faultyEnsemble) awaitFailure(server int, why string) {
 	e.writeUntil(func() bool { return !s.Running() }, fmt.Sprintf("server.%d ends", server+1))
 	log := strings.TrimSpace(string(s.LogTail()))
 	if last := log[strings.LastIndexByte(log, '\n')+1:]; !strings.HasPrefix(last, "troupe: ") || !strings.Contains(last, why) {
-		e.Errorf("server.%d has ended with %q", server+1, last)
+		e.Errorf("server.%d exited with the last log line %q, want the reason %q", server+1, last, why)
 	}
 	e.write()
 }
@@ -203,7 +203,7 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 			e.inject(leader, "clock +24h")
 			stat, err := e.writer.Session.Exists(wait.WithTimeout(e.T, testTimeout), e.write(), false)
 			if ahead := time.Until(time.UnixMilli(stat.Ctime)); err != nil || ahead < 23*time.Hour {
-				e.Errorf("made %v from now, %v", ahead, err)
+				e.Errorf("the znode's ctime is %v in the future (error %v), want at least 23h", ahead, err)
 			}
 			e.inject(leader, "clock -48h")
 			e.write()

@@ -64,7 +64,7 @@ func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 		}
 	}
 	if answer, err := s.FourLetterWord(ctx, "cons"); err != nil || !strings.Contains(answer, "recved=0,sent=0,sid="+id) {
-		t.Errorf("cons after crst: %q, %v", answer, err)
+		t.Errorf("cons after crst = %q, %v; want the connection's counters reset to 0", answer, err)
 	}
 }
 

@@ -107,7 +107,7 @@ func TestHelp_UsesThePagerOnlyForLongTextOnATerminal(t *testing.T) {
 			t.Errorf("help %s: %v", c.words, err)
 		}
 		if text, err := os.ReadFile(paged); (err == nil) != (c.want != "") || !strings.HasPrefix(string(text), c.want) {
-			t.Errorf("help %s: the pager got %q, %v", c.words, text, err)
+			t.Errorf("help %s: the pager got %q (error %v), want a text that starts with %q", c.words, text, err, c.want)
 		}
 	}
 }

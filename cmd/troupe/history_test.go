@@ -58,7 +58,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	create(t, c, "/a/e", wire.ModeEphemeral)
 	create(t, c, odd, wire.ModePersistent)
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a", -1); err == nil {
-		t.Error("a znode with children was deleted")
+		t.Error("deleting a znode with children succeeded, want an error")
 	}
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a/b", -1); err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestLog_ReadsDataMovedAsideByRestore(t *testing.T) {
 	create(t, dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	data := filepath.Join(s.Dir, "data")
 	if got, _ := changes(t, "/a", "--data", data, "--data", logs); len(got) != 1 {
-		t.Errorf("of the running server: %q", got)
+		t.Errorf("changes in the running server's log = %q, want one", got)
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 	create(t, c, "/gone", wire.ModePersistent)
 	create(t, c, "/kept", wire.ModePersistent)
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/kept", 7); err == nil {
-		t.Error("another version was deleted")
+		t.Error("deleting with the wrong version succeeded, want an error")
 	}
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/gone", -1); err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 			}
 		}
 		if servers.Sleep(ctx, 10*time.Millisecond) != nil {
-			t.Fatalf("no checkpoint: %v", err)
+			t.Fatalf("timed out waiting for a checkpoint: %v", err)
 		}
 	}
 	if err := s.Kill(); err != nil {

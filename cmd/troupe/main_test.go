@@ -142,7 +142,7 @@ func TestServer_MemberNeedsMyid(t *testing.T) {
 		}
 		for _, command := range []string{"server", "start"} {
 			if status, _, errs := do(command, path); status != 1 || !strings.Contains(errs, want) {
-				t.Errorf("%s with %q: status %d, errors %q", command, content, status, errs)
+				t.Errorf("%s with %q: status %d, stderr %q; want status 1 and %q", command, content, status, errs, want)
 			}
 		}
 		if err := os.RemoveAll(myid); err != nil {
@@ -185,7 +185,7 @@ func TestServer_RefusesAMissingDisk(t *testing.T) {
 		t.Errorf("got status %d, errors %q; want 1 and a mention of datadir.autocreate=false", status, errs)
 	}
 	if _, err := os.Stat(dir); err == nil {
-		t.Errorf("%s was created", dir)
+		t.Errorf("the refused start created %s, want no change", dir)
 	}
 }
 

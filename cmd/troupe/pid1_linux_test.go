@@ -69,7 +69,7 @@ func waitReaped(t *testing.T, pid int, log string) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("children %q, log\n%s", left, said)
+			t.Fatalf("timed out with the children %q, want a serving server without children; log:\n%s", left, said)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestServer_SignalsStopItCleanly(t *testing.T) {
 			t.Fatalf("after %v: exit status = %d, want 0", sig, s.ExitCode())
 		}
 		if _, err := os.Stat(pidFile); !errors.Is(err, os.ErrNotExist) {
-			t.Fatalf("%v leaves the pid file: %v", sig, err)
+			t.Fatalf("the pid file still exists after %v: Stat error = %v", sig, err)
 		}
 		if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)

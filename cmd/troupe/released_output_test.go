@@ -21,7 +21,7 @@ func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
 	released := printed(t, filepath.Join(servertest.ReleasedSource(t, latest), "cmd", "troupe"))
 	if len(released) < 50 {
-		t.Fatalf("only %d lines were found", len(released))
+		t.Fatalf("found %d output lines in the release's source, want at least 50", len(released))
 	}
 	now := printed(t, ".")
 	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // the bench and chaos commands are in this directory

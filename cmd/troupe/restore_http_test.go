@@ -64,7 +64,7 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 		t.Fatalf("got %d %s, want 200 and the new zxid", status, answer)
 	}
 	if status, answer := ask(t, port, "POST", "restore", "ip", snapshot); status != 429 || !strings.Contains(answer, `"error" : null`) {
-		t.Errorf("another one at once: %d %s", status, answer)
+		t.Errorf("an immediate second restore: got %d %s, want 429 with a null error", status, answer)
 	}
 	for _, killed := range []bool{false, true} {
 		if killed {
@@ -77,7 +77,7 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 			t.Errorf("killed %v: %v", killed, err)
 		}
 		if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/later", false); !errors.Is(err, wire.NoNode) {
-			t.Errorf("killed %v: a znode from after the snapshot: %v", killed, err)
+			t.Errorf("killed %v: Get of a znode created after the snapshot = %v, want NoNode", killed, err)
 		}
 		create(t, c, "/next", wire.ModeEphemeral)
 		if err := c.Close(wait.WithTimeout(t, testTimeout)); err != nil {

@@ -33,7 +33,7 @@ func exported(t *testing.T, args ...string) string {
 	t.Helper()
 	status, out, errs := command(t, append([]string{"export"}, args...)...)
 	if status != 0 {
-		t.Fatalf("export %q: status %d, %s", args, status, errs)
+		t.Fatalf("export %q: status %d, stderr %s; want status 0", args, status, errs)
 	}
 	return out
 }
@@ -65,7 +65,7 @@ func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	undo[3] = dir // replace the placeholder BACKUP in the suggested command
 	apply := printedCommand(t, append(undo, super)...)
 	if strings.Contains(strings.Join(apply, " "), "super:test") {
-		t.Errorf("the plan repeats the password: %q", apply)
+		t.Errorf("the suggested command contains the password: %q", apply)
 	}
 	if _, err := c.Exists(ctx, "/app", false); !errors.Is(err, wire.NoNode) {
 		t.Fatalf("after the plan: got %v, want NoNode", err)

@@ -118,7 +118,7 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 		expect(t, 0, want, "cli", "--server", first.Addr, "ls", "/")
 		list, stat, err := dial(t, client.Options{Servers: []string{third.Addr}}).Get(wait.WithTimeout(t, testTimeout), "/zookeeper/config", false)
 		if err != nil || strings.Count(string(list), "server.") != 3 || time.Since(time.UnixMilli(stat.Mtime)) > time.Hour {
-			t.Errorf("after the restore the list is of %v:\n%s, %v", time.UnixMilli(stat.Mtime), list, err)
+			t.Errorf("/zookeeper/config after the restore has mtime %v and content\n%s\n(error %v), want a recent one with 3 servers", time.UnixMilli(stat.Mtime), list, err)
 		}
 		expectBackup(t, "has all data", configOf(first), "--to", to)
 	}
@@ -166,7 +166,7 @@ func TestRestore_UnrestoredServerCannotJoin(t *testing.T) {
 	for _, s := range e.Servers[:2] {
 		says(s, true, "server 3 still has the data from before that")
 		if _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Exists(t.Context(), "/later", false); !errors.Is(err, wire.NoNode) {
-			t.Errorf("it does not serve the backup: %v", err)
+			t.Errorf("Exists of a znode created after the backup = %v, want NoNode", err)
 		}
 	}
 	says(e.Servers[2], false, "from a backup")

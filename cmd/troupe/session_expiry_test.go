@@ -75,7 +75,7 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 			return
 		}
 		if waves == 4 {
-			t.Fatalf("while %d sessions ended, a client that read all the time saw only %d states", len(counts), states)
+			t.Fatalf("while %d sessions expired, a reading client saw %d distinct states, want at least 5", len(counts), states)
 		}
 		counts = counts[:20]
 		silent = ephemeralOwners(ctx, t, s.Addr, counts)
@@ -97,7 +97,7 @@ func watchExpiries(ctx context.Context, t *testing.T, c *client.Conn, counts []i
 			case stat.NumChildren == 0:
 				ends = append(ends, stat.Pzxid)
 			case int(stat.NumChildren) != all:
-				t.Fatalf("a client sees %d of %d ephemerals", stat.NumChildren, all)
+				t.Fatalf("a client sees %d of a session's %d ephemerals, want all or none", stat.NumChildren, all)
 			}
 			seen = append(seen, c.LastZxid())
 		}

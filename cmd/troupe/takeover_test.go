@@ -89,6 +89,6 @@ func TestTakeover_ReportsCompletionOnEveryServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	if status, out, errs := do("takeover", cfg, "--result"); status != 0 {
-		t.Errorf("while the server is down: %s%s", out, errs)
+		t.Errorf("takeover --result while the server is down failed, want status 0: %s%s", out, errs)
 	}
 }

@@ -134,7 +134,7 @@ func (u *upgrade) equal() {
 			return
 		}
 		if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
-			u.Fatal("the trees do not become the same")
+			u.Fatal("timed out waiting for all servers to have the same tree")
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 		return nil
 	})
 	if err != nil || last != schema.MaxClusterVersion || early == 0 && log.TrimmedZxid() == 0 {
-		u.Errorf("server.%d: %d records of the released version, the last is of %d: %v", server+1, early, last, err)
+		u.Errorf("server.%d: %d records of the old cluster version, and the last has version %d (error %v); want some old ones, and the last of the new version", server+1, early, last, err)
 	}
 }
 
@@ -199,12 +199,12 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			}
 			for i := range u.Servers {
 				if m := u.monitor(i); strings.Contains(m, "zk_evaluation_version") && !strings.Contains(m, "zk_evaluation_version\t1\n") || u.has(i, finalizedLog) {
-					t.Errorf("server.%d uses a version that the last server cannot read: %s", i+1, m)
+					t.Errorf("server.%d has finalized the upgrade before the last server was upgraded: %s", i+1, m)
 				}
 			}
 			for _, w := range u.load.Writers {
 				if n := newACLCreates(w); n > 0 {
-					t.Errorf("%s: the later version was used for %d requests", w.Root, n)
+					t.Errorf("%s: %d creates that need the new cluster version succeeded before finalization, want 0", w.Root, n)
 				}
 			}
 			last := (first + n - 1) % n
@@ -213,14 +213,14 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			for i := range u.Servers {
 				for ctx := wait.WithTimeout(t, testTimeout); !u.has(i, finalizedLog) || !strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
 					if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
-						t.Fatalf("server.%d does not use the later version", i+1)
+						t.Fatalf("server.%d has not activated the new cluster version", i+1)
 					}
 				}
 			}
 			u.awaitProgress()
 			for _, w := range u.load.Writers {
 				if newACLCreates(w) == 0 {
-					t.Errorf("%s: the later version was used for none of its requests", w.Root)
+					t.Errorf("%s: no create that needs the new cluster version succeeded, want some", w.Root)
 				}
 			}
 			u.refusesReleased(last)
@@ -233,7 +233,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m := u.monitor(first); !strings.Contains(m, fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)) {
-				t.Errorf("after a restart of all: %s", m)
+				t.Errorf("mntr after a restart of all servers:\n%s\nwant the new cluster version", m)
 			}
 			if err := u.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 				t.Fatal(err)
@@ -253,7 +253,7 @@ func (u *upgrade) refusesReleased(server int) {
 	}
 	s.SetBinary(u.old)
 	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
-		u.Fatalf("the released program starts with later data: %v", err)
+		u.Fatalf("starting the old release on finalized data = %v, want an error about a newer version", err)
 	}
 	u.empty(server)
 	ctx, cancel := context.WithCancel(wait.WithTimeout(u.T, testTimeout))
@@ -265,7 +265,7 @@ func (u *upgrade) refusesReleased(server int) {
 	}
 	cancel()
 	if err := <-ended; err == nil || !u.has(server, why) {
-		u.Errorf("the other servers accept the released program: %v", err)
+		u.Errorf("the old release with an empty disk exited with %v, want the other servers to refuse it", err)
 	}
 	s.SetBinary(u.new)
 	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err != nil {
@@ -290,6 +290,6 @@ func TestUpgrade_StandaloneFinalizesAtFirstWrite(t *testing.T) {
 	hasWrites(t, s.Addr, l.RequestLogs()) // begins a session, which is a write
 	s.SetBinary(old)
 	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
-		t.Errorf("the released program starts with later data: %v", err)
+		t.Errorf("starting the old release on finalized data = %v, want an error about a newer version", err)
 	}
 }

@@ -164,7 +164,7 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 		t.Errorf("content after the kill = %q, want ab", got)
 	}
 	if _, err := d.Open("other"); !errors.Is(err, faultfs.ErrCrashed) {
-		t.Errorf("open on a crashed disk: %v", err)
+		t.Errorf("Open on a crashed disk = %v, want ErrCrashed", err)
 	}
 	// Data that a killed process did not sync can still be lost in a later power loss.
 	lost := 0
@@ -180,7 +180,7 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 		}
 	}
 	if lost == 0 {
-		t.Error("a kill made everything durable")
+		t.Error("no power loss after a kill lost the unsynced data, want some to")
 	}
 }
 

@@ -97,7 +97,7 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, create(t, s, journal, "12345").Close())
 	if err := d.RemoveAll("dir/sub"); !errors.Is(err, syscall.EBUSY) {
-		t.Errorf("removed a directory that is open: %v", err)
+		t.Errorf("RemoveAll of an open directory = %v, want EBUSY", err)
 	}
 	require.NoError(t, errors.Join(s.Close(), d.RemoveAll("dir/sub")))
 	if names, err := d.ReadDir("dir"); err != nil || len(names) != 0 || d.UsedBytes() != 0 {

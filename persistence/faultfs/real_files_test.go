@@ -30,14 +30,14 @@ func TestLosePower_DropsUnsyncedDataOfRealFiles(t *testing.T) {
 		create(t, s, table, "t") // the file's directory entry is not synced
 		require.NoError(t, d.LosePower())
 		if _, err := w.Write([]byte("e")); !errors.Is(err, faultfs.ErrCrashed) {
-			t.Fatalf("write to a crashed disk: %v", err)
+			t.Fatalf("Write to a crashed disk = %v, want ErrCrashed", err)
 		}
 		require.NoError(t, s.Close())
 		b, err := os.ReadFile(filepath.Join(dir, "000001.log"))
 		require.NoError(t, err)
 		_, err = os.Stat(filepath.Join(dir, "000002.ldb"))
 		if !strings.HasPrefix(string(b), "ab") {
-			t.Fatalf("synced data are lost: %q is left", b)
+			t.Fatalf("the file has %q, want it to start with the synced bytes ab", b)
 		}
 		found[string(b)]++
 		found["no table"] += map[bool]int{true: 1}[errors.Is(err, fs.ErrNotExist)]

@@ -96,7 +96,7 @@ func TestExport_DefersManifestReplacement(t *testing.T) {
 		mustCommit(t, s, &Checkpoint{Zxid: s.zxid + 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("later")})})
 	}
 	if s.db.Disk.ManifestSize() < s.maxManifestBytes {
-		t.Fatalf("the manifest has only %d bytes", s.db.Disk.ManifestSize())
+		t.Fatalf("the manifest has %d bytes, want at least %d for this test", s.db.Disk.ManifestSize(), s.maxManifestBytes)
 	}
 	if chunk, done, err := e.NextChunk(1000); err != nil || !done || !bytes.Contains(chunk, []byte("value")) {
 		t.Errorf("Next = %q, %v, %v; want a final chunk with the stored value", chunk, done, err)
@@ -126,7 +126,7 @@ func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 		t.Errorf("Close during an export: %v", err)
 	}
 	if _, _, err := e.NextChunk(100); !errors.Is(err, diskerr.ErrClosed) {
-		t.Errorf("export of a closed snapshot: %v", err)
+		t.Errorf("NextChunk on a closed snapshot = %v, want ErrClosed", err)
 	}
 	e.Close()
 	if _, err := s.Export(); !errors.Is(err, diskerr.ErrClosed) {

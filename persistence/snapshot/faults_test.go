@@ -56,7 +56,7 @@ func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 	}
 	disk.SetQuota(-1)
 	if err := s.Commit(&Checkpoint{Zxid: 7}); !errors.Is(err, diskerr.ErrWriteFailed) {
-		t.Fatalf("commit after a failed one: %v", err)
+		t.Fatalf("Commit after a failed one = %v, want ErrWriteFailed", err)
 	}
 	if z, d := s.Applied(); z != 5 || d != 1 {
 		t.Errorf("applied zxid = %s, digest = %d; want 0x5, 1", z, d)

@@ -194,7 +194,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	}
 	t.Logf("live %d, at most %d after an overwriting, %d after all", live, peak, s.Size())
 	if peak > 4*live {
-		t.Errorf("too much garbage: %d bytes on disk for %d live bytes", peak, live)
+		t.Errorf("%d bytes on disk for %d live bytes, want at most 4 times as many", peak, live)
 	}
 	settles(t, "overwritten", s.Size, 2*live)
 	if raceDetector {

@@ -58,7 +58,7 @@ func TestSnapshot_LoadMatchesLevelDBIterator(t *testing.T) {
 			deepest = max(deepest, len(levels))
 		}
 		if deepest < 2 {
-			t.Errorf("seed %d: all tables were on one level", seed)
+			t.Errorf("seed %d: all tables were on one level, want several levels for this test", seed)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

@@ -210,7 +210,7 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 			for range 2 {
 				_, _, err := Open(dir, disktest.NoSyncOptions())
 				if !errors.Is(err, diskerr.ErrDamaged) {
-					t.Fatalf("not refused as damaged: %v", err)
+					t.Fatalf("opening the corrupt log = %v, want ErrDamaged", err)
 				}
 				if !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), "backup") {
 					t.Errorf("the message does not say where, and what to do: %v", err)

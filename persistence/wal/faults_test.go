@@ -54,14 +54,14 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 				"err":       l.Err,
 			} {
 				if err := f(); !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, syscall.EIO) {
-					t.Errorf("%s after a failed write: %v", name, err)
+					t.Errorf("%s after a failed write = %v, want ErrWriteFailed and EIO", name, err)
 				}
 			}
 			if a, _ := l.Epochs(); l.LastZxid() != 10 || a != 0 || l.CommittedZxid() != 0 || firstOf(l) != 1 {
 				t.Errorf("last = %s, epoch = %d, committed = %s; want the values from before the failed write", l.LastZxid(), a, l.CommittedZxid())
 			}
 			if got := disktest.Scan(t, l, 0); len(got) < 10 || !disktest.SameEntries(got[:10], all[:10]) {
-				t.Errorf("reading after a failed write: %d records", len(got))
+				t.Errorf("Scan after a failed write returned %d records, want the 10 acknowledged ones first", len(got))
 			}
 			l.Close()
 			l = reopened(t, disk, all[:20], 10)
@@ -193,7 +193,7 @@ func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(dis
 			then(disk, acked)
 		}
 		if stopped == 0 && op != faultfs.SetMeta && op != faultfs.Remove {
-			t.Errorf("%s: no failure was reported", op)
+			t.Errorf("%s: no injected failure was reported, want at least one", op)
 		}
 	}
 }
@@ -212,13 +212,13 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 	}
 	acked--
 	if !errors.Is(err, diskerr.ErrFull) || !errors.Is(err, diskerr.ErrWriteFailed) || !strings.Contains(err.Error(), "free some") {
-		t.Fatalf("append to a full disk: %v", err)
+		t.Fatalf("Append on a full disk = %v, want ErrFull and ErrWriteFailed with the advice to free space", err)
 	}
 	l.Close()
 	// Opening also writes to the disk. On a full disk it must fail without losing records.
 	disk.SetQuota(disk.UsedBytes())
 	if _, _, err := Open("log", o); !errors.Is(err, diskerr.ErrFull) || !strings.Contains(err.Error(), "free some") {
-		t.Fatalf("open on a full disk: %v", err)
+		t.Fatalf("Open on a full disk = %v, want ErrFull with the advice to free space", err)
 	}
 	disk.SetQuota(-1)
 	l = reopened(t, disk, all[:acked+1], acked)
@@ -302,7 +302,7 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 	t.Logf("appended %d, retained at most %d, on disk at most %d, at last %d for %d records",
 		int(last)*size, retained, peak, l.Size(), l.RecordCount())
 	if peak > 3*retained {
-		t.Errorf("too much disk use: %d bytes for %d bytes of retained records", peak, retained)
+		t.Errorf("%d bytes on disk for %d bytes of retained records, want at most 3 times as many", peak, retained)
 	}
 	settles(t, "trimmed", l.Size, 2*keep*size)
 	if err := l.Trim(1 << 40); err != nil {

@@ -47,7 +47,7 @@ func FuzzMeta(f *testing.F) {
 			back []byte
 		}{{8, zerr, encodeZxid(z)}, {4, eerr, encodeEpoch(e)}, {16, perr, encodePosition(p)}} {
 			if v != nil && (c.err == nil) != (len(v) == c.size) {
-				t.Fatalf("%d bytes as %d: %v", len(v), c.size, c.err)
+				t.Fatalf("decoding %d bytes as a value of %d bytes = %v, want an error exactly if the sizes differ", len(v), c.size, c.err)
 			}
 			if v != nil && c.err == nil && !bytes.Equal(c.back, v) {
 				t.Fatalf("%x decodes without an error, but encodes as %x", v, c.back)
@@ -106,7 +106,7 @@ func FuzzEpochs(f *testing.F) {
 		case err != nil && !errors.Is(err, diskerr.ErrBadBytes):
 			t.Fatal(err)
 		case err == nil && (len(v) != 8*(2+len(ended)) || !bytes.HasPrefix(v, append(encodeZxid(from), encodeZxid(to)...))):
-			t.Fatalf("%x read as %v, %v, %v", v, from, to, ended)
+			t.Fatalf("%x decodes as %v, %v, %v, which does not match those bytes", v, from, to, ended)
 		}
 	})
 }

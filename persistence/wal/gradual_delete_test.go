@@ -27,7 +27,7 @@ func TestRemoveJournals_LeavesHardLinkedFilesIntact(t *testing.T) {
 			t.Errorf("the journal is still there: %v", err)
 		}
 		if info, err := f.Stat(); err != nil || info.Size() != want {
-			t.Errorf("with a hard link: %v; the file is %+v, %v", linked, info, err)
+			t.Errorf("hard link: %v; the file is %+v (error %v), want size %d", linked, info, err, want)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func TestKnown_ZOOKEEPER4882(t *testing.T) {
 	disk.IgnoreRewrites()
 	want, last, err := afterFailedSync(t, disk, o, l, rnd)
 	if err == nil && last == want {
-		t.Error("the planted bug lost no record")
+		t.Error("the injected bug lost no record, want a loss")
 	}
 	t.Logf("%s was acknowledged; after the loss of power the log ends at %s: %v", want, last, err)
 }

@@ -93,7 +93,7 @@ func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
 	beside := before - left() - 100 // the overhead of one record in the journal
 	add(left() - beside - ldb.FragmentHeader)
 	if left() != ldb.FragmentHeader {
-		t.Fatalf("%d bytes are left of the block", left())
+		t.Fatalf("%d bytes are left in the block, want exactly a fragment header", left())
 	}
 	add(300)
 	add(300)
@@ -125,7 +125,7 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 			}
 		}
 		if beside.release(); seen != len(all) {
-			t.Errorf("a reader that had begun before saw %d records of %d", seen, len(all))
+			t.Errorf("a reader that started before the truncation saw %d records, want %d", seen, len(all))
 		}
 		more := disktest.RandomEntries(rnd, all[keep-1].Zxid+1, 1+rnd.Intn(60), rnd.Intn(300))
 		if i%3 == 0 {
@@ -230,7 +230,7 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // allow for the small preallocation that every journal gets
-		t.Errorf("%d bytes are used, %d counted", used, tp.disk.Size())
+		t.Errorf("%d bytes are used and %d counted, want equal numbers and only a small preallocation", used, tp.disk.Size())
 	}
 	disk.SetQuota(2 * size)
 	if tp, err = newJournalWriter("segment.2", o, nil); err != nil {
@@ -269,7 +269,7 @@ func TestJournalWriter_ReadFailsOnCrashedDisk(t *testing.T) {
 	}
 	disk.CrashAt(1)
 	if err := l.Append([]schema.Entry{{Zxid: 1000}}, 0); err == nil {
-		t.Fatal("an append succeeds after the crash")
+		t.Fatal("Append after the crash succeeded, want an error")
 	}
 	if es, err := l.Read(l.LastZxid(), 100); err == nil {
 		t.Errorf("read %d records from a crashed disk, want an error", len(es))

@@ -22,7 +22,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 		rnd := rand.New(rand.NewSource(1))
 		l, _ := mustOpenLog(t, dir, o)
 		if es, err := l.Read(1, 100); err != nil || len(es) != 0 {
-			t.Fatalf("read an empty log: %d records, %v", len(es), err)
+			t.Fatalf("Read of an empty log = %d records, %v; want none", len(es), err)
 		}
 		all := slices.Concat(disktest.RandomEntries(rnd, wire.MakeZxid(1, 1), 500, 100), disktest.RandomEntries(rnd, wire.MakeZxid(3, 1), 10, 5000))
 		disktest.MustAppend(t, l, all, 0)
@@ -41,11 +41,11 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 		}
 		for _, from := range []wire.Zxid{l.LastZxid() + 1, math.MaxUint64} {
 			if es, err := l.Read(from, 100); err != nil || len(es) != 0 {
-				t.Errorf("read after the last record: %d records, %v", len(es), err)
+				t.Errorf("Read after the last record = %d records, %v; want none", len(es), err)
 			}
 		}
 		if es, err := l.Read(wire.MakeZxid(2, 0), 1); err != nil || es[0].Zxid != wire.MakeZxid(3, 1) {
-			t.Errorf("read from between two records: %v", err)
+			t.Errorf("Read from a zxid between two records did not start at the next record: error %v", err)
 		}
 		if err := l.Trim(all[100].Zxid); err != nil {
 			t.Fatal(err)
@@ -91,7 +91,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		rnd := rand.New(rand.NewSource(1))
 		l, _ := mustOpenLog(t, dir, o)
 		if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
-			t.Fatalf("epoch ends of an empty log: %v, %v", ends, err)
+			t.Fatalf("EpochEnds of an empty log = %v, %v; want none", ends, err)
 		}
 		var all []schema.Entry
 		for e := wire.Epoch(1); e < 200; e += wire.Epoch(1 + rnd.Intn(3)) {
@@ -245,7 +245,7 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 		reopen()
 		err := l.TruncateAfter(old[18].Zxid)
 		if err == nil || !strings.Contains(err.Error(), old[18].Zxid.String()) || !strings.Contains(err.Error(), old[19].Zxid.String()) {
-			t.Fatalf("truncating committed records: %v", err)
+			t.Fatalf("truncating committed records = %v, want an error that names both zxids", err)
 		}
 		for i, after := range []int{39, 29, 19} {
 			if err := l.TruncateAfter(old[after].Zxid); err != nil {

@@ -53,13 +53,13 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 				t.Fatalf("scanned %d records, want the %d appended ones", len(got), len(all))
 			}
 			if got := disktest.Scan(t, l, all[100].Zxid); !disktest.SameEntries(got, all[100:]) {
-				t.Fatalf("scan from the middle: %d records", len(got))
+				t.Fatalf("Scan from the middle returned %d records, want the last %d", len(got), len(all)-100)
 			}
 			if got := disktest.Scan(t, l, wire.MakeZxid(5, 0)); !disktest.SameEntries(got, all[101:]) {
-				t.Fatalf("scan from between two records: %d records", len(got))
+				t.Fatalf("Scan from between two records returned %d records, want the last %d", len(got), len(all)-101)
 			}
 			if got := disktest.Scan(t, l, l.LastZxid()+1); len(got) != 0 {
-				t.Fatalf("scan after the end: %d records", len(got))
+				t.Fatalf("Scan after the end returned %d records, want 0", len(got))
 			}
 			if firstOf(l) != all[0].Zxid || l.LastZxid() != all[150].Zxid || l.CommittedZxid() != all[89].Zxid || l.RecordCount() != 151 {
 				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.LastZxid(), l.CommittedZxid(), l.RecordCount(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
@@ -128,13 +128,13 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 		l, _ = mustOpenLog(t, dir, o)
 		empty()
 		if err := l.Append([]schema.Entry{{Zxid: 2100}}, 0); err == nil {
-			t.Fatal("appended a zxid that was trimmed away")
+			t.Fatal("appending a zxid that was already trimmed succeeded, want an error")
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2101, Data: []byte("x")}}, 0)
 		l.Close()
 		l, _ = mustOpenLog(t, dir, o)
 		if got := disktest.Scan(t, l, 2101); len(got) != 1 || firstOf(l) != 2101 || l.RecordCount() != 1 {
-			t.Fatalf("records appended to an emptied log: %v", got)
+			t.Fatalf("after an append to an emptied log: got %v, want only the record 2101", got)
 		}
 	})
 }
@@ -146,10 +146,10 @@ func TestLog_TruncateRemovesOnlyUncommittedRecords(t *testing.T) {
 		disktest.MustAppend(t, l, all[:50], 0)
 		disktest.MustAppend(t, l, all[50:], all[19].Zxid)
 		if err := l.TruncateAfter(all[18].Zxid); err == nil {
-			t.Fatal("truncated a committed record")
+			t.Fatal("truncating a committed record succeeded, want an error")
 		}
 		if err := l.TruncateAfter(all[99].Zxid); err != nil || l.RecordCount() != 100 {
-			t.Fatalf("truncate after the last: %v, %d records", err, l.RecordCount())
+			t.Fatalf("TruncateAfter the last record = %v with %d records left, want nil and 100", err, l.RecordCount())
 		}
 		if err := l.TruncateAfter(all[39].Zxid); err != nil {
 			t.Fatal(err)

@@ -69,7 +69,7 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 		}
 		full := l.segments.list[1 : len(l.segments.list)-1]
 		if len(full) < 10 || opened != slices.ContainsFunc(full, func(s segment) bool { return s.isOpen() }) {
-			t.Fatalf("%d full segments, opened: %v", len(full), !opened)
+			t.Fatalf("%d full segments, want at least 10; want some of them open: %v", len(full), opened)
 		}
 		l.idle.hold(nil)
 	}
@@ -198,7 +198,7 @@ func counts(t *testing.T, disk *faultfs.Disk, l *Log) {
 	}
 	for disk.UsedBytes() != l.Size()+next {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes on disk, %d counted", disk.UsedBytes(), l.Size()+next)
+			t.Fatalf("%d bytes on disk, want the %d that the log counts", disk.UsedBytes(), l.Size()+next)
 		}
 		time.Sleep(time.Millisecond)
 	}
@@ -251,7 +251,7 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: 201, Data: make([]byte, 200)}}, 0)
 	if l.segments.newest().dir != newest {
-		t.Fatal("the record is in another segment")
+		t.Fatal("the append started a new segment, want it in the existing one")
 	}
 	l.Close()
 	disktest.EditFile(t, disktest.LastFile(t, newest, "*.log"), disktest.FlipBit(func(n int) int { return n - 50 }))
@@ -428,7 +428,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 		t.Errorf("%d of %d segments remain, in %d directories; want at least 4 removed, with their directories", n, before, dataDirs)
 	}
 	if l.segments.newest().journal == nil {
-		t.Error("LevelDB writes a segment that was full")
+		t.Error("a reopened full segment is written by LevelDB, want a journalWriter")
 	}
 	disktest.MustAppend(t, l, more[50:60], 0)
 	l.Close()

@@ -28,7 +28,7 @@ func FuzzSnapshot(f *testing.F) {
 		tree := newPlainTree()
 		r := newReplay(tree)
 		if _, _, err := r.load(bytes.NewReader(b), func(int64, int) {}); err == nil && tree.Lookup("/") == nil {
-			t.Error("a tree without a root")
+			t.Error("the snapshot was accepted, but its tree has no root")
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestLoad_FuzzySnapshotPlusLogsGivesServersTree(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.FirstMismatch != 0 || len(l.WithoutACL) > 0 || l.RemovedEphemerals > 0 {
-			t.Errorf("seed %d: %+v, the last transaction was %v", seed, l, a.last)
+			t.Errorf("seed %d: Load = %+v; want zxid %v, and no digest mismatch, missing ACL or removed ephemeral", seed, l, a.last)
 		}
 		if sameTree(t, tree, a.tree, a.old); t.Failed() {
 			t.Fatalf("seed %d: the loaded tree differs from the model", seed)
@@ -110,7 +110,7 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
 			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornAt != int64(len(whole)) {
-				t.Errorf("cut at %d of %d: torn %q at %d", n, len(longer), l.TornLog, l.TornAt)
+				t.Errorf("log truncated to %d of %d bytes: torn log %q at %d; want torn = %t, at %d", n, len(longer), l.TornLog, l.TornAt, torn, len(whole))
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
 		}
 		if torn := 0 < n && n < headBytes; torn != (l.TornLog == log) || l.TornAt != 0 {
-			t.Errorf("%d bytes: torn is %q at %d", n, l.TornLog, l.TornAt)
+			t.Errorf("log header of %d bytes: torn log %q at %d; want torn = %t, at 0", n, l.TornLog, l.TornAt, torn)
 		}
 	}
 }
@@ -398,7 +398,7 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 		t.Errorf("the snapshot ends in % x, want zxid %v", last, a.last)
 	}
 	if err := WriteSnapshot(failing{}, c); err == nil {
-		t.Error("all writes fail, but there is no error")
+		t.Error("WriteSnapshot to a failing writer succeeded, want an error")
 	}
 }
 

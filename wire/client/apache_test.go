@@ -135,7 +135,7 @@ func resume(t *testing.T, server *servers.Server) {
 		t.Fatal(err)
 	}
 	if _, err := Dial(ctx, again); !errors.Is(err, ErrSessionExpired) {
-		t.Fatalf("resumed a closed session: %v", err)
+		t.Fatalf("resuming a closed session = %v, want ErrSessionExpired", err)
 	}
 }
 

@@ -22,7 +22,7 @@ func TestChroot_PrefixesEveryRequest(t *testing.T) {
 		&wire.MultiRead{Ops: []wire.Request{&wire.GetData{Path: "/a"}}},
 	} {
 		if same := addChroot("", req); same != req {
-			t.Errorf("%v without a chroot is another request", req.Op())
+			t.Errorf("addChroot without a chroot copied the %v request, want it unchanged", req.Op())
 		}
 		got, want := encoded(addChroot("/r", req)), encoded(rooted(req))
 		if got != want {
@@ -30,7 +30,7 @@ func TestChroot_PrefixesEveryRequest(t *testing.T) {
 		}
 	}
 	if got := addChroot("/r", &wire.Sync{Path: "/"}).(*wire.Sync).Path; got != "/r" {
-		t.Errorf("the root becomes %s", got)
+		t.Errorf("the root under the chroot is %s, want /r", got)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestChroot_IsStrippedFromEveryReply(t *testing.T) {
 		}
 		path.SetString("/r/a")
 		if stripBody("/r", op, body); path.String() != "/a" {
-			t.Errorf("the reply to %v has the path %s", op, path)
+			t.Errorf("the reply to %v has the path %s, want /a", op, path)
 		}
 	}
 }

@@ -38,14 +38,14 @@ func TestConn_PipelinedRepliesInOrder(t *testing.T) {
 	}
 	for i := range n {
 		if path := <-got; path != fmt.Sprint("/", i) {
-			t.Fatalf("reply %d is for %s", i, path)
+			t.Fatalf("reply %d is for %s, want the replies in request order", i, path)
 		}
 	}
 	if c.LastZxid() != 7 {
 		t.Errorf("LastZxid() = %v, want 7", c.LastZxid())
 	}
 	if reads := s.conns[0].reads.Load(); reads > n/2 {
-		t.Errorf("%d calls came in %d reads: nothing was batched", n, reads)
+		t.Errorf("the server read %d calls in %d reads, want them batched into at most half as many", n, reads)
 	}
 }
 
@@ -96,10 +96,10 @@ func TestConn_LostConnectionLeavesOutcomeUnknown(t *testing.T) {
 	<-c.Done()
 	err := c.Delete(wait.Context(t), "/x", AnyVersion)
 	if !errors.Is(err, ErrNotSent) || OutcomeUnknown(err) {
-		t.Fatalf("after the end: %v", err)
+		t.Fatalf("a call after the connection ended = %v, want ErrNotSent with a known outcome", err)
 	}
 	if c.Err() == nil {
-		t.Error("no reason")
+		t.Error("Err = nil after the connection ended, want the reason")
 	}
 }
 
@@ -117,7 +117,7 @@ func TestConn_CanceledCallKeepsConnection(t *testing.T) {
 	}
 	close(release)
 	if data, _, err := c.Get(wait.Context(t), "/b", false); err != nil || string(data) != "/b" {
-		t.Fatalf("the next call got %q, %v", data, err)
+		t.Fatalf("the next call = %q, %v; want /b", data, err)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestConn_TimesOutWhenServerIsSilent(t *testing.T) {
 		start := time.Now()
 		<-c.Done()
 		if d := time.Since(start); d < 1600*time.Millisecond {
-			t.Errorf("given up after %v, with three pings answered 400 ms apart", d)
+			t.Errorf("the connection timed out after %v, want at least 1.6s since three pings were answered", d)
 		}
 		var timeout net.Error
 		if !errors.As(c.Err(), &timeout) || !timeout.Timeout() {
@@ -166,7 +166,7 @@ func TestConn_AuthReplyMayComeOutOfOrder(t *testing.T) {
 	s := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
 		if r.op == wire.OpAuth {
 			if r.xid != wire.XidAuth {
-				t.Errorf("auth has xid %d", r.xid)
+				t.Errorf("the auth request has xid %d, want XidAuth", r.xid)
 			}
 			if err := c.send(wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid, Err: wire.AuthFailed}}, true); err != nil {
 				t.Error(err)
@@ -200,7 +200,7 @@ func TestConn_RejectsOversizedFrames(t *testing.T) {
 	}
 	c = mustDial(t, Options{Servers: []string{s.addr()}, MaxFrame: 100 << 10})
 	if _, _, err := c.Get(wait.Context(t), "/x", false); !errors.Is(err, ErrProtocol) {
-		t.Fatalf("over the limit: %v", err)
+		t.Fatalf("Get with a reply over MaxFrame = %v, want ErrProtocol", err)
 	}
 }
 
@@ -221,15 +221,15 @@ func TestDial_NegotiatesSession(t *testing.T) {
 	}
 	mustDial(t, Options{Servers: []string{s.addr()}, OldHello: true})
 	if s.lastHello().HasReadOnly {
-		t.Error("the old hello has a readOnly byte")
+		t.Error("the connect request has a readOnly byte despite OldHello")
 	}
 	_, err := Dial(t.Context(), Options{Servers: []string{s.addr()}, Session: 0x55, Password: []byte("p")})
 	if !errors.Is(err, ErrSessionExpired) {
-		t.Errorf("resuming a session that is gone: %v", err)
+		t.Errorf("resuming an expired session = %v, want ErrSessionExpired", err)
 	}
 	_, err = Dial(t.Context(), Options{Servers: []string{s.addr()}, LastZxidSeen: 100})
 	if err == nil || !strings.Contains(err.Error(), "no answer to connect") {
-		t.Errorf("refused without an answer: %v", err)
+		t.Errorf("Dial to a server that closes without an answer = %v, want an error that says so", err)
 	}
 }
 
@@ -274,7 +274,7 @@ func TestConn_CloseEndsSessionButAbandonDoesNot(t *testing.T) {
 	c.Abandon()
 	select {
 	case op := <-ops:
-		t.Errorf("abandon sent %v", op)
+		t.Errorf("Abandon sent %v, want no request", op)
 	default:
 	}
 }

@@ -51,6 +51,6 @@ func TestListRecursive_OversizedReplyKeepsConnection(t *testing.T) {
 		t.Errorf("ListRecursive with a reply that is too long = %v, want ErrTooLong", err)
 	}
 	if paths, err := c.ListRecursive(wait.Context(t), "/a", 2); err != nil || len(paths) != 1 || paths[0] != "/a/xx" {
-		t.Errorf("the next list: %q, %v", paths, err)
+		t.Errorf("the next ListRecursive = %q, %v; want /a/xx", paths, err)
 	}
 }

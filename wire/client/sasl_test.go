@@ -59,17 +59,17 @@ func TestLogin_SucceedsOrReportsErrLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Do(ctx, &wire.Exists{Path: "/a"}); !errors.Is(err, wire.NoNode) {
-		t.Errorf("after the login: %v", err)
+		t.Errorf("Exists after authentication = %v, want NoNode", err)
 	}
 	c.Abandon()
 
 	if c, err := Dial(ctx, begin(5, nil)); !errors.Is(err, ErrLogin) || !errors.Is(err, wire.AuthFailed) {
-		t.Errorf("a login that the server refuses: %v %v", c, err)
+		t.Errorf("Dial with a refused SASL exchange = %v, %v; want ErrLogin and AuthFailed", c, err)
 	}
 	user := begin(0, nil)
 	user.Login = func(string) (Login, error) { return &userCount{count{5}}, nil }
 	if c, err := Dial(ctx, user); !errors.Is(err, ErrLogin) || !errors.Is(err, wire.AuthFailed) || !strings.HasSuffix(err.Error(), "login failed: wrong user") {
-		t.Errorf("a user whom the server refuses: %v %v", c, err)
+		t.Errorf("Dial with a refused user = %v, %v; want ErrLogin and AuthFailed with the mechanism's explanation", c, err)
 	}
 	if c, err := Dial(ctx, begin(0, errors.New("no ticket"))); err == nil || errors.Is(err, ErrLogin) {
 		t.Errorf("a login that does not begin, and may do so later: %v %v", c, err)
@@ -80,7 +80,7 @@ func TestLogin_SucceedsOrReportsErrLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := session.Wait(ctx); !errors.Is(err, ErrLogin) || session.State() != AuthFailed {
-		t.Errorf("a session whose login fails is %v: %v", session.State(), err)
+		t.Errorf("after a failed authentication: state %v, error %v; want AuthFailed and ErrLogin", session.State(), err)
 	}
 	session.Abandon()
 }

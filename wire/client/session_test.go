@@ -189,7 +189,7 @@ func TestSession_ReplaysEachAuthOnce(t *testing.T) {
 		again = append(again, string(r.(*wire.Auth).Auth))
 	}
 	if !slices.Equal(again, []string{"a:b", "c:d"}) {
-		t.Errorf("added to the next connection: %q", again)
+		t.Errorf("credentials added to the next connection = %q, want a:b and c:d", again)
 	}
 }
 
@@ -205,13 +205,13 @@ func TestSession_SplitsLargeSetWatches(t *testing.T) {
 		var e wire.Encoder
 		e.EncodeRequest(r)
 		if e.Len() > setWatchesBytes+64 {
-			t.Errorf("a request of %d bytes", e.Len())
+			t.Errorf("a setWatches request has %d bytes, want at most about %d", e.Len(), setWatchesBytes)
 		}
 		data = append(data, r.(*wire.SetWatches).Data...)
 		child = append(child, r.(*wire.SetWatches).Child...)
 	}
 	if len(reqs) < 2 || len(data) != 5000 || !slices.Equal(data, child) {
-		t.Errorf("%d requests with %d and %d paths", len(reqs), len(data), len(child))
+		t.Errorf("got %d requests with %d data and %d child watches, want at least 2 requests with 5000 of each", len(reqs), len(data), len(child))
 	}
 }
 
@@ -353,7 +353,7 @@ func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	}
 	get()
 	if !session.Watching("/x").Data {
-		t.Error("not watching")
+		t.Error("the session does not track the data watch on /x")
 	}
 	if err := s.conns[0].event(wire.EventNodeDataChanged, "/x"); err != nil {
 		t.Fatal(err)
@@ -374,7 +374,7 @@ func TestSession_AbandonDoesNotSendCloseSession(t *testing.T) {
 	}
 	session.Abandon()
 	if n := len(asked.of(wire.OpCloseSession)); n > 0 {
-		t.Error("the session was closed")
+		t.Error("Abandon sent a closeSession request, want none")
 	}
 	if err := session.Sync(wait.Context(t), "/"); !errors.Is(err, ErrClosed) {
 		t.Errorf("Sync after Close = %v, want ErrClosed", err)
@@ -417,7 +417,7 @@ func TestSession_MovesFromReadOnlyToReadWriteServer(t *testing.T) {
 		}
 	}
 	if h := whole.lastHello(); h.Session != 0 || !h.ReadOnly || h.LastZxidSeen != 42 {
-		t.Errorf("it connects with %+v", h)
+		t.Errorf("the connect request is %+v, want a new session that allows read-only mode and has seen zxid 42", h)
 	}
 	wait.Until(t, "the watch is armed again", func() bool { return len(asked.of(wire.OpSetWatches2)) == 1 })
 }

@@ -68,7 +68,7 @@ func TestHello_RejectsMalformedInput(t *testing.T) {
 	b := NewPacker().PackHello(nil, &h)
 	for n := range b {
 		if _, err := UnpackHello(b[:n]); err == nil {
-			t.Errorf("the first %d of %d bytes are taken", n, len(b))
+			t.Errorf("a Hello truncated to %d of %d bytes was accepted, want an error", n, len(b))
 		}
 	}
 	long := sampleHello()
@@ -102,7 +102,7 @@ func TestVersions_CommonIsHighestSharedVersion(t *testing.T) {
 		}
 	}
 	if (VersionRange{1, 1}).String() != "1" || (VersionRange{1, 3}).String() != "1 to 3" {
-		t.Error("a range of versions is not printed as it should be")
+		t.Error("VersionRange.String does not give 1 and 1 to 3")
 	}
 }
 

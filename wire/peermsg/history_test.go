@@ -15,7 +15,7 @@ func TestTenureHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 		}
 	}
 	if h.DivergesAt(nil, 9) || h.DivergesAt(h.Append(Tenure{9, 0}), 9) {
-		t.Error("an epoch is another one although its number is not known")
+		t.Error("DivergesAt = true for an epoch whose tenure is unknown, want false")
 	}
 	if again := h.Append(Tenure{6, 60}); len(again) != 2 || again[1] != (Tenure{6, 60}) || h[1] != (Tenure{9, 90}) {
 		t.Errorf("new history = %v, original = %v; want tenure 9 replaced by tenure 6 only in the new one", again, h)
@@ -24,7 +24,7 @@ func TestTenureHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 		h = h.Append(Tenure{10 + e, 1})
 	}
 	if len(h) != maxTenures || h[maxTenures-1].First != 9+3*maxTenures {
-		t.Errorf("%d terms, up to %v", len(h), h[len(h)-1])
+		t.Errorf("the history has %d tenures, up to %v; want the newest %d", len(h), h[len(h)-1], maxTenures)
 	}
 }
 
@@ -35,10 +35,10 @@ func TestHistory_DetectsAbandonedZxids(t *testing.T) {
 			t.Errorf("%v: want %v", z, lacks)
 		}
 		if h.TrustedPart(5).AppendAfter(wire.MakeZxid(5, 1), Tenure{6, 60}).IsAbandoned(z) {
-			t.Errorf("%v is lacking, although a program that stores no terms may have committed it", z)
+			t.Errorf("IsAbandoned(%v) = true, although a release that stores no tenures may have committed it", z)
 		}
 	}
 	if h.DivergesAt(History{{2, 20}}, 2) || !h.DivergesAt(History{{2, 21}}, 2) {
-		t.Error("a mark is taken for a term")
+		t.Error("DivergesAt mistakes a marker entry for a tenure")
 	}
 }

@@ -77,11 +77,11 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 					break // a Propose has no entry count, so a truncated one may be valid
 				}
 				if _, err := UnpackPeer(b[:n]); err == nil {
-					t.Fatalf("%T cut to %d of %d bytes is taken", m, n, len(b))
+					t.Fatalf("%T truncated to %d of %d bytes was accepted, want an error", m, n, len(b))
 				}
 			}
 			if _, err := UnpackPeer(append(b, 0)); err == nil {
-				t.Fatalf("%T with a byte more is taken", m)
+				t.Fatalf("%T with a trailing byte was accepted, want an error", m)
 			}
 		}
 	}

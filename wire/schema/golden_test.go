@@ -48,7 +48,7 @@ func TestEncodings_MatchGoldenFiles(t *testing.T) {
 		kind, _, _ := strings.Cut(file, ".")
 		lines := readGolden(t, file)
 		if len(lines) != len(values) {
-			t.Errorf("%s has %d lines, there are %d values", file, len(lines), len(values))
+			t.Errorf("%s has %d lines, want %d, one per value", file, len(lines), len(values))
 		}
 		for name, want := range values {
 			old := lines[name]
@@ -56,7 +56,7 @@ func TestEncodings_MatchGoldenFiles(t *testing.T) {
 				t.Errorf("%s, %s is encoded as\n%x, the file has\n%x", file, name, got, old)
 			}
 			if got, err := unpackers[kind](old); err != nil || !reflect.DeepEqual(got, want) {
-				t.Errorf("%s, %s is read as %+v, %v", file, name, got, err)
+				t.Errorf("%s, %s decodes as %+v, %v; want %+v", file, name, got, err, want)
 			}
 		}
 	}

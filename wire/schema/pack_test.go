@@ -70,7 +70,7 @@ func TestUnpack_RejectsTruncatedAndTrailingBytes(t *testing.T) {
 			}
 		}
 		if _, err := unpack(append(bytes.Clone(b), 0)); err == nil {
-			t.Errorf("%s: a byte behind the end is accepted", kind)
+			t.Errorf("%s: a trailing byte was accepted, want an error", kind)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestUnpack_DoesNotAliasInput(t *testing.T) {
 		}
 		clear(b)
 		if !reflect.DeepEqual(v, again) {
-			t.Errorf("%s: the value changes with its buffer", kind)
+			t.Errorf("%s: the decoded value changed when its input buffer was overwritten", kind)
 		}
 	}
 }

@@ -47,11 +47,11 @@ func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 		}
 		for n := range min(len(b), 300) {
 			if got.unpackFast(b[:n], &known) {
-				t.Errorf("%s: %d of %d bytes are a znode", name, n, len(b))
+				t.Errorf("%s: unpackFast accepted %d of %d bytes, want it to refuse", name, n, len(b))
 			}
 		}
 		if got.unpackFast(append(b, 0), &known) {
-			t.Errorf("%s: a byte behind the end is ignored", name)
+			t.Errorf("%s: unpackFast accepted a trailing byte, want it to refuse", name)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestZnode_StatDerivesCversionAndOwner(t *testing.T) {
 	for _, kind := range []wire.NodeKind{wire.Persistent, wire.Container, wire.TTL} {
 		z.Kind = kind
 		if z.Stat(0).EphemeralOwner != 0 {
-			t.Errorf("kind %d shows an owner", kind)
+			t.Errorf("a znode of kind %d has an EphemeralOwner, want 0", kind)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestChart_PodTemplateDoesNotDependOnReplicas(t *testing.T) {
 	for _, values := range []string{"replicas: 0", "replicas: 1", "replicas: 5"} {
 		_, template, found := strings.Cut(n.must(n.render(values, "--skip-tests")), "\n  template:\n")
 		if templates[template] = true; !found {
-			t.Fatalf("%s: no pod template", values)
+			t.Fatalf("%s: the rendered manifests have no pod template", values)
 		}
 	}
 	if len(templates) != 1 {

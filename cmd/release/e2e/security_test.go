@@ -70,7 +70,7 @@ func TestTLS_OnlyWithClientCertificates(t *testing.T) {
 		`CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/tls/ca.crt" zkCli.sh -server zk:2281 -timeout 3000 ls /`,
 	} {
 		if out, err := n.tryExec("writer", "bash", "-c", script); err == nil {
-			t.Errorf("%s has succeeded: %s", script, out)
+			t.Errorf("%s succeeded, want a failure; output: %s", script, out)
 		}
 	}
 

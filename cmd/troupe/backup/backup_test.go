@@ -40,7 +40,7 @@ func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 				}
 			}
 			if strings.Join(got, " ") != want || r.Zxid != wire.Zxid(z) || r.NewestSeenZxid != wire.Zxid(m.Zxid) {
-				t.Errorf("%s at %v: %q at %v of %v", dir, z, got, r.Zxid, r.NewestSeenZxid)
+				t.Errorf("%s restored to %v: got znodes %q, zxid %v, newest seen zxid %v; want %q, %v, %v", dir, z, got, r.Zxid, r.NewestSeenZxid, want, z, m.Zxid)
 			}
 		}
 	}

@@ -53,7 +53,7 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 			jump = fmt.Sprintf("%v-%v %s", f.jump.First, f.jump.Last, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
 		}
 		if f.kept.zxid != c.want || later != c.later || jump != c.jump {
-			t.Errorf("%s: up to %v, later %t, %q", name, f.kept.zxid, later, jump)
+			t.Errorf("%s: got zxid %v, later %t, jump %q; want %v, %t, %q", name, f.kept.zxid, later, jump, c.want, c.later, c.jump)
 		}
 	}
 }

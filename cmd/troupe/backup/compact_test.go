@@ -75,7 +75,7 @@ func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
 	for _, manifest := range []*Manifest{reader, m} {
 		for _, z := range []Zxid{11, 20, m.Zxid} {
 			if r, _, err := manifest.rebuild(dir, z); err != nil || Zxid(r.Zxid) != z {
-				t.Errorf("generation %d, zxid %v: %v", manifest.Generation, z, err)
+				t.Errorf("generation %d: rebuilding zxid %v failed or reached another zxid: %v", manifest.Generation, z, err)
 			}
 		}
 	}
@@ -112,7 +112,7 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		case err != nil:
 			t.Errorf("%q: %v", want, err)
 		case want == "" && (len(r.Damage)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.Ranges[0].To.Zxid != 12):
-			t.Errorf("intact: got %+v, %+v", r, r.Replay)
+			t.Errorf("intact backup: got %+v, %+v; want no damage, no gap, 3 transactions and 2 files without a digest", r, r.Replay)
 		case want != "" && (len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.Ranges[0].To.Zxid != 9):
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
 		}

@@ -87,7 +87,7 @@ func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
 			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.GapReason != "" {
-				t.Errorf("the next one: %+v, %v", done, err)
+				t.Errorf("the following backup: got %+v, %v; want an incremental one without a gap", done, err)
 			}
 			m, err := read(directory(dir))
 			if err != nil {

@@ -44,7 +44,7 @@ func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := FinishActivation(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
-		t.Fatalf("with an obstacle: %v", err)
+		t.Fatalf("FinishActivation with a blocked rename = %v, want an error that the restore is incomplete", err)
 	}
 	if err := errors.Join(RemoveStaging(cfg), os.Remove(obstacle)); err != nil {
 		t.Fatal(err)

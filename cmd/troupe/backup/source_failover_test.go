@@ -59,10 +59,10 @@ func TestFailover_TriesLaggingServerLast(t *testing.T) {
 	}
 	var gone *logGapError
 	if err := k.tryEachServer(t.Context(), log); !errors.As(err, &gone) || !slices.Equal(asked, []*source{current}) {
-		t.Errorf("the log: %v, %d asked", err, len(asked))
+		t.Errorf("copying the log: error %v, %d servers asked; want a log gap, and only the up-to-date server asked", err, len(asked))
 	}
 	if err := k.tryEachServer(t.Context(), func(context.Context) error { return nil }); err != nil || k.source != current || k.done.SyncErr != nil {
-		t.Errorf("all data: %v, of the server behind: %v", err, k.source == behind)
+		t.Errorf("copying a snapshot: error %v, from the lagging server: %v; want nil and false", err, k.source == behind)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(unfinished); !os.IsNotExist(err) {
-		t.Errorf("the directory for the new backup is left: %v", err)
+		t.Errorf("the temporary backup directory was not removed: Stat error = %v", err)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 		var asked []*source
 		err := k.tryEachServer(t.Context(), func(context.Context) error { asked = append(asked, k.source); return nil })
 		if err != nil || len(asked) != 1 || asked[0] != own || other.reached {
-			t.Errorf("of %d servers: %v, asked %v", len(servers), err, asked)
+			t.Errorf("with %d servers: error %v, asked %v; want only the zoo.cfg's own server asked", len(servers), err, asked)
 		}
 	}
 }

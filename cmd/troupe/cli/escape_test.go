@@ -23,7 +23,7 @@ func TestEscapeForTerminal_EscapesControlCharacters(t *testing.T) {
 	}
 	for _, s := range []string{"", "two\nlines\tand a tab", "한국어 e\u0301 👩‍👩‍👧 \ufffd"} {
 		if got := plain(s); got != s {
-			t.Errorf("%q is shown as %q", s, got)
+			t.Errorf("plain(%q) = %q, want it unchanged", s, got)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // TestHelp_CoversEveryCommandAndFlag also checks that each example parses.
 func TestHelp_CoversEveryCommandAndFlag(t *testing.T) {
 	if len(helpTexts) != len(commands) {
-		t.Errorf("%d commands are explained, and there are %d", len(helpTexts), len(commands))
+		t.Errorf("%d commands have a help text, want all %d", len(helpTexts), len(commands))
 	}
 	for name, command := range commands {
 		text := helpTexts[name]
@@ -26,12 +26,12 @@ func TestHelp_CoversEveryCommandAndFlag(t *testing.T) {
 		}
 		words, err := splitWords(text[strings.LastIndexByte(text, '\n')+1:])
 		if err != nil || len(words) == 0 || words[0] != name {
-			t.Errorf("the example of %s is %q: %v", name, words, err)
+			t.Errorf("the example of %s is %q (error %v), want a line that starts with that command", name, words, err)
 			continue
 		}
 		p, err := command.flags.parse(words[1:])
 		if err != nil || len(p.args) < command.min || command.max >= 0 && len(p.args) > command.max {
-			t.Errorf("the example %q: %v", words, err)
+			t.Errorf("the example %q has invalid flags or the wrong number of arguments: %v", words, err)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestHelp_ExplainsOneCommand(t *testing.T) {
 		s := settings{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
 		err := run(t.Context(), s, strings.Fields(args), strings.NewReader(""), &out, &errs)
 		if !strings.HasSuffix(out.String()+errs.String(), want) || (err != nil) != (errs.Len() > 0) {
-			t.Errorf("%s: printed %q and %q, ended with %v", args, out.String(), errs.String(), err)
+			t.Errorf("%s: got stdout %q, stderr %q, error %v; want output that ends with %q", args, out.String(), errs.String(), err, want)
 		}
 	}
 }

@@ -24,6 +24,6 @@ func TestHomoglyphs_OnlyAmbiguousNamesAreEscaped(t *testing.T) {
 		}
 	}
 	if len([]rune(homoglyphs)) != len(lookLike) {
-		t.Errorf("%d letters look like %d", len([]rune(homoglyphs)), len(lookLike))
+		t.Errorf("the table has %d homoglyphs and %d ASCII counterparts, want equal numbers", len([]rune(homoglyphs)), len(lookLike))
 	}
 }

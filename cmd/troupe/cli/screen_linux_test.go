@@ -133,7 +133,7 @@ func TestTerminal_CursorTracksWideCharacters(t *testing.T) {
 	}
 	p.typed("\r")
 	if err := <-done; err != nil || line != "끝" {
-		t.Errorf("the line is %q, %v", line, err)
+		t.Errorf("readLine = %q, %v; want 끝", line, err)
 	}
 }
 
@@ -154,11 +154,11 @@ func TestDecodeKey_WaitsForIncompleteSequences(t *testing.T) {
 	for _, whole := range []string{"\x1b[A", "\x1b[1;5D", "\x1bOH", "한", "😀", "\x1b\x7f"} {
 		for n := range len(whole) {
 			if text, k, used := decodeKey([]byte(whole[:n])); used != 0 {
-				t.Errorf("%q is %q, %v after %d bytes", whole, text, k, n)
+				t.Errorf("decodeKey of %q = %q, %v after only %d bytes; want it to wait for more", whole, text, k, n)
 			}
 		}
 		if text, k, used := decodeKey([]byte(whole + "x")); used < len(whole) || text == "" && k == keyNone {
-			t.Errorf("%q is %q, %v, of %d bytes", whole, text, k, used)
+			t.Errorf("decodeKey of %q = %q, %v, using %d bytes; want the whole sequence decoded", whole, text, k, used)
 		}
 	}
 	if text, _, n := decodeKey([]byte("a\xffb\x01")); text != "ab" || n != 3 {

@@ -68,7 +68,7 @@ func (p *pty) drawn(width int, last string) string {
 			return shown
 		}
 		if time.Now().After(deadline) {
-			p.t.Fatalf("no %q at the end of\n%s", last, text)
+			p.t.Fatalf("timed out waiting for %q at the end of the screen:\n%s", last, text)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestShell_JSONMatchesGoldenFiles(t *testing.T) {
 			var out, errs bytes.Buffer
 			s := settings{server: replay(t, transcriptOf(script)), timeout: 30 * time.Second, json: true, version: "3.9.6-test"}
 			if err := run(t.Context(), s, nil, in, &out, &errs); !errors.Is(err, ErrFailed) {
-				t.Fatalf("a script with failures ended with %v", err)
+				t.Fatalf("a script with failing commands returned %v, want ErrFailed", err)
 			}
 			// The server's address differs from run to run.
 			got := strings.ReplaceAll(out.String(), s.server, "SERVER")
@@ -61,7 +61,7 @@ func checkObjects(t *testing.T, lines string) {
 		}
 		_, failed := o["error"]
 		if _, event := o["event"]; !event && (o["command"] == "" || o["ok"] != !failed) {
-			t.Errorf("not a result: %s", line)
+			t.Errorf("output line %s is neither an event nor a command's result", line)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestShell_SeparatesStdoutStderrAndStatus(t *testing.T) {
 		s := settings{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
 		err := run(t.Context(), s, strings.Fields(c.args), strings.NewReader(""), &out, &errs)
 		if out.String() != c.out || errs.String() != c.errs || (err != nil) != (c.errs != "") {
-			t.Errorf("%s: printed %q and %q, ended with %v", c.args, out.String(), errs.String(), err)
+			t.Errorf("%s: got stdout %q, stderr %q, error %v; want stdout %q, stderr %q", c.args, out.String(), errs.String(), err, c.out, c.errs)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func runWithoutServer(t *testing.T, server, text, input string, args ...string) 
 	for timeout := 50 * time.Millisecond; ; timeout *= 3 {
 		var out, errs bytes.Buffer
 		if err := run(t.Context(), settings{server: server, timeout: timeout}, args, strings.NewReader(input), &out, &errs); !errors.Is(err, ErrFailed) {
-			t.Fatalf("printed %q and %q, ended with %v", out.String(), errs.String(), err)
+			t.Fatalf("got stdout %q, stderr %q, error %v; want ErrFailed", out.String(), errs.String(), err)
 		}
 		if strings.Contains(errs.String(), text) {
 			return out.String(), errs.String()
@@ -137,7 +137,7 @@ func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 		}()
 		_, errs := runWithoutServer(t, l.Addr().String(), "connect to "+l.Addr().String(), "", "ls", "/")
 		if strings.Contains(errs, "does port "+l.Addr().String()+" require TLS?") != asks {
-			t.Errorf("a port that answers %q: printed %q", result, errs)
+			t.Errorf("a port that answers %q: stderr is %q, want a TLS hint: %t", result, errs, asks)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestShell_InterruptFailsAWaitingScript(t *testing.T) {
 	select {
 	case err := <-ended:
 		if !errors.Is(err, ErrFailed) || errs.String() != "Interrupted\n" {
-			t.Errorf("printed %q, ended with %v", errs.String(), err)
+			t.Errorf("got stderr %q, error %v; want Interrupted and ErrFailed", errs.String(), err)
 		}
 	case <-time.After(10 * time.Second):
 		t.Fatal("the shell still waits for input")
@@ -175,7 +175,7 @@ func TestNew_FlagsAfterShellCommandArePassedToIt(t *testing.T) {
 	cmd.SetOut(&out)
 	cmd.SetArgs([]string{"--server", startSmallServer(t).Addr().String(), "create", "-s", "-e", "/x"})
 	if err := cmd.Execute(); err != nil || out.String() != "Created /x\n" {
-		t.Fatalf("printed %q, ended with %v", out.String(), err)
+		t.Fatalf("got stdout %q, error %v; want Created /x", out.String(), err)
 	}
 	for _, args := range [][]string{{"--timeout", "0", "ls", "/"}, {"--server", "//", "ls", "/"}, {"--nonsense"}} {
 		cmd := New()
@@ -209,7 +209,7 @@ func TestCheckPath_AcceptsSamePathsAsWireValidPath(t *testing.T) {
 		if err := checkPath(path); (err == nil) != wire.ValidPath(path) {
 			t.Errorf("checkPath(%q) = %v, want the same verdict as wire.ValidPath", path, err)
 		} else if err != nil && strings.HasSuffix(err.Error(), "\"") {
-			t.Errorf("%q: no reason in %v", path, err)
+			t.Errorf("%q: the error %q gives no reason", path, err)
 		}
 	}
 	if err := checkPath("/ü/\U0001f600//"); err.Error() != "Path must not end with / character" {
@@ -258,14 +258,14 @@ func TestHistory_FileIsBoundedAndPrivate(t *testing.T) {
 		h.Add(strings.Repeat("x", i%7+1))
 	}
 	if h.Len() != maxHistoryLines {
-		t.Errorf("%d lines in memory", h.Len())
+		t.Errorf("the history has %d lines in memory, want %d", h.Len(), maxHistoryLines)
 	}
 	again, err := openHistoryAt(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if again.Len() != maxHistoryLines || again.At(0) != h.At(0) {
-		t.Errorf("%d lines kept, the last %q", again.Len(), again.At(0))
+		t.Errorf("the reopened history has %d lines and ends with %q, want %d and %q", again.Len(), again.At(0), maxHistoryLines, h.At(0))
 	}
 	info, err := os.Stat(name)
 	if err != nil || info.Mode().Perm() != 0o600 {
@@ -273,6 +273,6 @@ func TestHistory_FileIsBoundedAndPrivate(t *testing.T) {
 	}
 	text, err := os.ReadFile(name)
 	if err != nil || strings.Contains(string(text), "addauth") || strings.Count(string(text), "\n") != maxHistoryLines {
-		t.Errorf("the file has %d lines, %v", strings.Count(string(text), "\n"), err)
+		t.Errorf("the history file has %d lines (error %v), want %d and no addauth", strings.Count(string(text), "\n"), err, maxHistoryLines)
 	}
 }

@@ -251,7 +251,7 @@ func TestTerminal_EditsCompletesAndRecalls(t *testing.T) {
 	}
 
 	if p.modes() != before {
-		t.Error("the terminal was not left as it was found")
+		t.Error("the shell did not restore the terminal's modes")
 	}
 	kept, err := os.ReadFile(filepath.Join(home, historyName))
 	if err != nil {

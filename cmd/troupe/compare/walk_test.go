@@ -65,12 +65,12 @@ func TestRead_KeeperListWithDataGivesSameTree(t *testing.T) {
 		t.Errorf("%d znodes, want %d; differences: %v", len(plain.Nodes), znodes, found)
 	}
 	if n := int(requests.Load()); n < znodes || n > znodes+40 {
-		t.Errorf("%d requests for %d znodes", n, znodes)
+		t.Errorf("%d requests for %d znodes, want one per znode and at most 40 more", n, znodes)
 	}
 	if _, err := conn.Create(t.Context(), "/3/secret", nil, []wire.ACL{{Perms: wire.PermAdmin, ID: wire.OpenACL[0].ID}}, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Read(t.Context(), addr, o); err == nil || !strings.Contains(err.Error(), "/3/secret: NoAuth; authenticate") {
-		t.Errorf("with a znode that may not be read: %v", err)
+		t.Errorf("Read with an unreadable znode = %v, want NoAuth with the advice to authenticate", err)
 	}
 }

@@ -72,7 +72,7 @@ metricsProvider.httpPort=7070
 	} {
 		got := read(t, c.env)
 		if got.ZooCfg() != c.zooCfg || got.MyID != c.myID || len(got.Warnings) > 0 {
-			t.Errorf("%s: myid %s, notes %q\n%s", name, got.MyID, got.Warnings, got.ZooCfg())
+			t.Errorf("%s: got myid %s, warnings %q, zoo.cfg\n%s\nwant myid %s, no warnings, zoo.cfg\n%s", name, got.MyID, got.Warnings, got.ZooCfg(), c.myID, c.zooCfg)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 			}
 		}
 		if name := got.CredentialFiles["client-keystore"]; name != "" && name != "hidden" {
-			t.Errorf("the password is %q", name)
+			t.Errorf("the key store's password is %q, want hidden", name)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func TestRead_PutsDataOnMountedVolumes(t *testing.T) {
 	} {
 		s := read(t, c.env, c.there...)
 		if got := s.ZooCfg(); s.DataDir != c.data || !strings.HasPrefix(got, "dataDir="+c.data+"\n") || strings.Contains(got, "dataLogDir="+c.log+"\n") == (c.log == "") {
-			t.Errorf("%q with %q: %s", c.env, c.there, got)
+			t.Errorf("%q with the paths %q: got zoo.cfg\n%s\nwant dataDir %q and dataLogDir %q", c.env, c.there, got, c.data, c.log)
 		}
 	}
 }
@@ -203,7 +203,7 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := s.ZooCfg(); s.MyID != "" || strings.Contains(got, "server.") || !strings.Contains(got, "\nensemble.servers=_quorum._tcp.zk.\nensemble.size="+size+"\nclientPort=2181\n") {
-			t.Errorf("%s: myid %q\n%s", host, s.MyID, got)
+			t.Errorf("%s: got myid %q and zoo.cfg\n%s\nwant no myid, no server.N lines, and ensemble.size=%s", host, s.MyID, got, size)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func startHolder(t *testing.T, dir string) (child *subprocess.Child, end func())
 		runtime.KeepAlive(feed) // otherwise the garbage collector would close the child's stdin pipe, which ends the child
 	})
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || line != "<nil>\n" {
-		t.Fatalf("the other process cannot hold %s: %q, %v", dir, line, err)
+		t.Fatalf("the helper process could not lock %s: %q, %v", dir, line, err)
 	}
 	return child, end
 }
@@ -182,7 +182,7 @@ func TestMode_UsesSrvrOrConnectProbe(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if _, err := Mode(ctx, &config.Config{ClientAddress: "127.0.0.1", ClientPort: 1}); err == nil {
-		t.Error("no error for a port on which no server listens")
+		t.Error("Mode succeeded on a port where no server listens, want an error")
 	}
 }
 
@@ -273,11 +273,11 @@ func TestExitReason_SetOnlyByFailedServer(t *testing.T) {
 			t.Errorf("after %q: ExitReason = %q, want %q", step.why, got, step.want)
 		}
 		if ExitReasonLost(dir) {
-			t.Errorf("after %q: it could not say why", step.why)
+			t.Errorf("after %q: ExitReasonLost = true, want false", step.why)
 		}
 	}
 	if err := os.WriteFile(filepath.Join(dir, statusFileName), nil, 0o600); err != nil || !ExitReasonLost(dir) { // as on a full disk
-		t.Errorf("an empty file, %v", err)
+		t.Errorf("with an empty status file (write error %v): ExitReasonLost = false, want true", err)
 	}
 }
 
@@ -318,17 +318,17 @@ func TestIsExiting_TrueOnlyForKilledProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if isExiting(cmd.Process.Pid) {
-		t.Error("a running process is dying")
+		t.Error("isExiting = true for a running process, want false")
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if !isExiting(cmd.Process.Pid) {
-		t.Error("a killed process is not dying")
+		t.Error("isExiting = false for a killed process, want true")
 	}
 	_ = cmd.Wait() // returns an error, since the process was killed
 	if isExiting(cmd.Process.Pid) {
-		t.Error("a process that has ended is dying")
+		t.Error("isExiting = true for a reaped process, want false")
 	}
 }
 

@@ -98,7 +98,7 @@ func basePort(t *testing.T, servers int) int {
 			return base
 		}
 	}
-	t.Fatal("no room")
+	t.Fatal("found no free range of ports")
 	return 0
 }
 
@@ -172,7 +172,7 @@ func (r *running) stop(t *testing.T) {
 			t.Fatal(err)
 		}
 	case <-time.After(waitTimeout):
-		t.Fatal("it does not stop")
+		t.Fatal("timed out waiting for the ensemble to stop")
 	}
 }
 
@@ -190,7 +190,7 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 		}
 	}
 	if strings.Contains(errs, "all is well") {
-		t.Errorf("a line is shown that is no warning:\n%s", errs)
+		t.Errorf("stderr shows a log line that is not a warning:\n%s", errs)
 	}
 	r.stop(t)
 	ended, err := os.ReadFile(filepath.Join(plan.Dir, "ended"))
@@ -198,7 +198,7 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	if order := strings.Fields(string(ended)); len(order) != 4 || order[3] != "2" {
-		t.Errorf("ended in the order %v", order)
+		t.Errorf("the servers stopped in the order %v, want all 4 with the leader, 2, last", order)
 	}
 	log, err := os.ReadFile(filepath.Join(plan.Dir, "server.1", "server.log"))
 	if err != nil || !strings.Contains(string(log), "all is well") || !strings.Contains(string(log), "look here") {
@@ -239,7 +239,7 @@ func TestRun_FailsWhenAllServersExit(t *testing.T) {
 			t.Fatalf("error = %v, want \"no server is left\"", err)
 		}
 	case <-time.After(waitTimeout):
-		t.Fatal("it goes on")
+		t.Fatal("Run did not return after all servers had exited")
 	}
 	if _, errs := r.said(); strings.Count(errs, "with status 3") != 2 || !strings.Contains(errs, "\n  the file fail is there\n") {
 		t.Errorf("stderr = %v, want two exits with status 3, and the end of a server's log", errs)
@@ -304,7 +304,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := prepare(all); err == nil {
-		t.Error("another myid is taken")
+		t.Error("prepare accepted an existing myid with another id, want an error")
 	}
 }
 
@@ -357,6 +357,6 @@ func TestTail_ReadsOnlyEndOfLargeLog(t *testing.T) {
 	got := tail(path)
 	runtime.ReadMemStats(&after)
 	if !strings.HasSuffix(got, "\n  first\n  last") || after.TotalAlloc-before.TotalAlloc > size/10 {
-		t.Errorf("%d bytes were allocated for the last %d: %q", after.TotalAlloc-before.TotalAlloc, len(got), got[max(0, len(got)-50):])
+		t.Errorf("tail allocated %d bytes and returned %d that end with %q; want the last lines without reading the whole file", after.TotalAlloc-before.TotalAlloc, len(got), got[max(0, len(got)-50):])
 	}
 }

@@ -18,34 +18,34 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 	const busy = 10 << 20 // bytes allocated between two GOGC checks under load
 	const small, large = 10 << 20, 400 << 20
 	if n := look(100, small, 1000); n != 0 || s.percent != smallGC {
-		t.Errorf("a small heap: %d changes, %d", n, s.percent)
+		t.Errorf("small idle heap: %d changes, GOGC %d; want 0 and %d", n, s.percent, smallGC)
 	}
 	if n := look(1, small, busy); n != 1 || s.percent != burstGC {
-		t.Errorf("under load: %d changes, %d", n, s.percent)
+		t.Errorf("small heap under load: %d changes, GOGC %d; want 1 and %d", n, s.percent, burstGC)
 	}
 	if n := look(1, 100<<20, busy); n != 1 || s.percent != 96 {
-		t.Errorf("a heap that grows: %d changes, %d", n, s.percent)
+		t.Errorf("growing heap under load: %d changes, GOGC %d; want 1 and 96", n, s.percent)
 	}
 	if n := look(1, large, busy); n != 1 || s.percent != 24 {
-		t.Errorf("a large heap under load: %d changes, %d", n, s.percent)
+		t.Errorf("large heap under load: %d changes, GOGC %d; want 1 and 24", n, s.percent)
 	}
 	if n := look(3, large, 0); n != 0 {
-		t.Error("a pause of 300 ms is taken for quiet")
+		t.Error("GOGC changed after a pause of only 300 ms, want no change")
 	}
 	if n := look(300, large, 0); n == 0 || n > 8 || s.percent != largeGC {
 		t.Errorf("when idle: got %d changes and GOGC %d, want 1 to 8 changes and %d", n, s.percent, largeGC)
 	}
 	if n := look(300, large, 1000); n != 0 {
-		t.Errorf("and goes on: %d changes", n)
+		t.Errorf("continued idleness: %d changes of GOGC, want 0", n)
 	}
 	if n := look(1, large, busy); n != 1 || s.percent != 24 {
-		t.Errorf("busy again, at once: %d changes, %d", n, s.percent)
+		t.Errorf("load after idleness: %d changes, GOGC %d; want 1 and 24", n, s.percent)
 	}
 	if look(300, 50<<20, 20*perPercent/10); s.percent < 20 || s.percent > 30 {
-		t.Errorf("pings of many sessions: %d", s.percent)
+		t.Errorf("with the allocation rate of many sessions' pings: GOGC %d, want 20 to 30", s.percent)
 	}
 	if n := look(1, 0, 0); n != 1 || s.percent != smallGC {
-		t.Errorf("a tree that was emptied: %d changes, %d", n, s.percent)
+		t.Errorf("emptied tree: %d changes, GOGC %d; want 1 and %d", n, s.percent, smallGC)
 	}
 	s.burst = startBurst
 	if look(1, 60<<20, busy); s.percent != 20 {
@@ -95,11 +95,11 @@ func TestGCPercent_ReleasesMemoryOnceAfterLoad(t *testing.T) {
 	}
 	look(5, busy)
 	if look(20, little) != 1 {
-		t.Error("not after one more load")
+		t.Error("memory was not released exactly once after another period of load")
 	}
 	live *= 3
 	look(5, busy)
 	if look(20, little) != 1 {
-		t.Error("not soon after a load that has filled the tree")
+		t.Error("memory was not released soon after a load that grew the heap")
 	}
 }

@@ -37,7 +37,7 @@ func TestSpareProcs_GOMAXPROCSExceedsCPUsByOne(t *testing.T) {
 	for range 2 { // repeating the adjustment must not raise GOMAXPROCS again
 		setMaxProcs(t, "")
 		if n := runtime.GOMAXPROCS(0); n != processors+spare {
-			t.Errorf("%d places for %d processors", n, processors)
+			t.Errorf("GOMAXPROCS = %d on %d CPUs, want %d more than the CPUs", n, processors, spare)
 		}
 	}
 	runtime.GOMAXPROCS(1)
@@ -105,5 +105,5 @@ func TestSpareProcs_GoroutinesRunDuringFsync(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("of %d syncs with each number of places, the other goroutine ran during %v", rounds*syncs, served)
+	t.Errorf("of %d syncs per GOMAXPROCS value, the other goroutine ran during %v; want more with the spare P", rounds*syncs, served)
 }

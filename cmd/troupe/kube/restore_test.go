@@ -45,7 +45,7 @@ func TestStaging_RefusesWhatIsNotABackupArchive(t *testing.T) {
 		"symlink":   archiveOf(tar.Header{Name: "link", Typeflag: tar.TypeSymlink, Linkname: ".."}),
 	} {
 		if _, err := StagingDir(t.TempDir()).Unpack(strings.NewReader(archive)); err == nil {
-			t.Errorf("%s: no error", name)
+			t.Errorf("%s: Unpack succeeded, want an error", name)
 		}
 	}
 }

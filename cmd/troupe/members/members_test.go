@@ -48,7 +48,7 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 		t.Errorf("after %v: got %+v, want a follower at 0x7 within 2s", passed(), s)
 	}
 	if got := clientAddresses(serverlist.Server{Host: "a", ClientAddress: "b", ClientPort: 9}); strings.Join(got, " ") != "b:9" {
-		t.Errorf("with an address for clients: %v", got)
+		t.Errorf("clientAddresses with an explicit client address = %v, want b:9", got)
 	}
 }
 

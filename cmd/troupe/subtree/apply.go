@@ -9,7 +9,7 @@ import (
 	"troupe/wire"
 )
 
-// A multi is kept small, so that it delays other clients' writes by about a millisecond.
+// These limits keep each multi request small, so that it delays other clients' writes by only about a millisecond.
 const (
 	maxBatchBytes = 64 << 10
 	maxBatchSteps = readBatch
@@ -28,9 +28,9 @@ type applier struct {
 	*Plan
 	operator    wire.ID
 	result      Result
-	gone        map[string]bool // znodes that cannot get children
+	gone        map[string]bool // paths below which nothing can be created, because a client has deleted them
 	overwritten map[string]bool
-	staged      []*Node // created with a staging ACL
+	staged      []*Node // znodes created with a temporary ACL that lets the operator create their children
 }
 
 // Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
@@ -96,8 +96,8 @@ func (a *applier) batchLength(steps []*step) int {
 	for n < len(steps) && n < maxBatchSteps && !steps[0].oversized && !steps[n].oversized && size+steps[n].size() <= maxBatchBytes {
 		n, size = n+1, size+steps[n].size()
 	}
-	// The server deletes an empty container whose sequence counter is above 0, so a container must be in the same multi
-	// as its first child.
+	// The server deletes an empty container znode whose sequence counter is above 0, so a container must be created in
+	// the same multi as its first child.
 	splitsContainer := func(n int) bool {
 		return n < len(steps) && steps[n-1].Kind == wire.Container && steps[n-1].Path == parentOf(steps[n].Path)
 	}
@@ -114,7 +114,7 @@ func (a *applier) batchLength(steps []*step) int {
 func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 	replyLost := false // a multi whose reply was lost may have been committed
 	if !a.CanRaiseCounters && slices.ContainsFunc(batch, func(s *step) bool { return s.kind != createNode }) {
-		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // without the guard operation, check for conflicts by reading
+		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // this server cannot check for conflicts inside the multi, so read the znodes first
 			return err
 		}
 	}
@@ -177,8 +177,8 @@ func withHint(err error, failed *step) error {
 	return fmt.Errorf("%w%s", err, hint)
 }
 
-// send sends a batch as one request, followed by the data of its oversized steps. failed is the step that the server has
-// refused, if it names one.
+// send sends a batch as one request, and then any data that are too large for a multi. If the server's reply identifies
+// the step that it has refused, send returns that step.
 func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err error) {
 	var ops []wire.Request
 	var of []*step
@@ -219,8 +219,8 @@ func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err er
 	return nil, nil
 }
 
-// recheck reads the znodes of a batch again, and returns the steps that still have to be sent. The step failed is never
-// among them: it counts as done or as a conflict.
+// recheck reads the znodes of a batch again, and returns the steps that still have to be sent. The step that has failed
+// is never among them: it counts as done or as a conflict.
 func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, replyLost bool) (rest []*step, err error) {
 	paths := make([]string, len(batch))
 	for i, s := range batch {
@@ -253,7 +253,7 @@ func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, repl
 	return rest, nil
 }
 
-// withoutOrphans drops the creates whose parent was deleted after the plan.
+// withoutOrphans drops the creates whose parent a client has deleted since the plan was made.
 func (a *applier) withoutOrphans(batch []*step) (rest []*step) {
 	for _, s := range batch {
 		if s.kind == createNode && a.gone[parentOf(s.Path)] {

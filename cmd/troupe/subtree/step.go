@@ -14,7 +14,7 @@ const (
 	raiseSequence
 	setData
 	setACL
-	finishACL // replace a staging ACL
+	finishACL // replace the temporary ACL of a created znode with its final ACL
 )
 
 // step is one conditional write of a plan.
@@ -70,7 +70,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version})
 		}
 		raise.Version = max(s.Version, 0)
-		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // skip the raise, which needs the ADMIN permission
+		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // no need to raise the version, which would require the ADMIN permission
 			raise.Version = 0
 		}
 	case setACL, finishACL:
@@ -78,7 +78,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	}
 	if s.oversized {
 		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version}
-		if raise.Version = max(raise.Version-1, 0); a.CanRaiseCounters && raise.Version > 0 { // the write adds 1
+		if raise.Version = max(raise.Version-1, 0); a.CanRaiseCounters && raise.Version > 0 { // the setData that follows increments the version by 1
 			after.Version = znode.MaxCounter(after.Version, raise.Version)
 		}
 	}

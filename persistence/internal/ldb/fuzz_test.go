@@ -40,7 +40,7 @@ func FuzzJournal(f *testing.F) {
 		whole := e.Tail == TailClean
 		if err == nil && (e.DroppedBytes > e.Size || (e.DroppedBytes > 0) == whole || e.Size > int64(len(b)) ||
 			!allZero(b[e.Size:]) || e.Size < int64(len(b)) && !whole) {
-			t.Fatalf("%d bytes: %+v", len(b), e)
+			t.Fatalf("journal of %d bytes: the reported tail %+v is inconsistent with its content", len(b), e)
 		}
 		r := journal.NewReader(bytes.NewReader(b), nil, true, true)
 		for i := 0; ; i++ {
@@ -52,7 +52,7 @@ func FuzzJournal(f *testing.F) {
 			if rerr != nil {
 				// LevelDB silently skips an incomplete header, and fragments that are out of order.
 				if err == nil && i != len(got) || i > len(got) {
-					t.Fatalf("%d records, LevelDB reads %d (%v)", len(got), i, rerr)
+					t.Fatalf("read %d records, want as many as LevelDB's reader: %d (error %v)", len(got), i, rerr)
 				}
 				return
 			}
@@ -150,7 +150,7 @@ func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 	}
 	switch {
 	case change == 0 && (err != nil || e.Tail == TailCorrupt):
-		t.Fatalf("cut at %d of %d: %+v, %v", i, len(whole), e, err)
+		t.Fatalf("journal truncated to %d of %d bytes: got tail %+v, error %v; want no corruption reported", i, len(whole), e, err)
 	case change != 0 && err == nil && e.Tail == TailClean && !padding(whole, i):
 		t.Fatalf("byte %d of %d changed by %x: the corruption was not detected", i, len(whole), change)
 	}

@@ -31,7 +31,7 @@ func CheckAllocation(t *testing.T, name string, decode func([]byte), frame []byt
 	if n := allocated(func() { decode(frame) }); n > limit {
 		// Another goroutine may have allocated memory meanwhile, so the lower of two measurements counts.
 		if n = min(n, allocated(func() { decode(frame) })); n > limit {
-			t.Errorf("%s: %d bytes allocated for a frame of %d: %.80x", name, n, len(frame), frame)
+			t.Errorf("%s: %d bytes allocated for a frame of %d, want at most %d: %.80x", name, n, len(frame), limit, frame)
 		}
 	}
 }
