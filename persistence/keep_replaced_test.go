@@ -77,7 +77,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 	}
 }
 
-func TestKeepReplacedData_MovesItAside(t *testing.T) {
+func TestKeepReplacedData_SnapshotTransferMovesOldDataAside(t *testing.T) {
 	for name, c := range map[string]struct{ apart, halfMoved bool }{
 		"one directory": {}, "two directories": {apart: true}, "after a crash": {halfMoved: true}, "two directories, after a crash": {true, true},
 	} {
@@ -144,8 +144,8 @@ func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	}
 }
 
-// TestGolden_FinishesMoveAsideOfEarlierRelease opens data that an earlier release was about to move aside.
-func TestGolden_FinishesMoveAsideOfEarlierRelease(t *testing.T) {
+// TestGolden_CompletesPendingDataMoveOfEarlierRelease opens data that an earlier release was about to move aside.
+func TestGolden_CompletesPendingDataMoveOfEarlierRelease(t *testing.T) {
 	if *goldenWrite {
 		if _, err := os.Stat(goldenKept); err == nil {
 			t.Fatalf("%s already exists, and must not be rewritten", goldenKept)

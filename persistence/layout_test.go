@@ -83,7 +83,7 @@ func TestOpenFiles_CreatesDirectories(t *testing.T) {
 }
 
 // While the snapshot and log are open, no other process can open them, or remove directories beside them.
-func TestOpen_LocksActiveGeneration(t *testing.T) {
+func TestOpen_LocksSnapshotAndLogAgainstOtherProcesses(t *testing.T) {
 	dir := t.TempDir()
 	s, l, _, err := Open(dir, "", Options{})
 	if err != nil {

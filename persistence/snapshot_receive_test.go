@@ -427,7 +427,7 @@ func startsAnew(t *testing.T, data, logs string) {
 }
 
 // Open deletes inactive snapshot and log directories only when it is certain which ones are active.
-func TestOpen_DeletesNothingIfActiveGenerationIsUncertain(t *testing.T) {
+func TestOpen_DeletesNothingIfUnclearWhichSnapshotIsActive(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		edit func(data, logs string) error

@@ -10,7 +10,7 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-func TestWatermark_CopyThatWasTruncatedLaterIsDamaged(t *testing.T) {
+func TestWatermark_DetectsTruncationOfCopiedLog(t *testing.T) {
 	m := newMarked(t, false)
 	to := m.copyWithOlderJournal(time.Now().Add(time.Hour))
 	var x unix.Statx_t

@@ -114,7 +114,7 @@ func TestWatermark_DetectsLostWritesOnEveryOpen(t *testing.T) {
 	}
 }
 
-func TestWatermark_RaisesNoFalseAlarm(t *testing.T) {
+func TestWatermark_HealthyLogIsNotReportedAsDamaged(t *testing.T) {
 	for name, event := range map[string]func(m *marked){
 		"a torn write that was not acknowledged": func(m *marked) {
 			before := m.read(m.mark())
@@ -161,7 +161,7 @@ func (m *marked) copyWithOlderJournal(modified time.Time) (dir string) {
 	return dir
 }
 
-func TestWatermark_CopyOfARunningMemberOpensWithoutAVote(t *testing.T) {
+func TestWatermark_LiveCopyOfDataDirOpensButMayNotVote(t *testing.T) {
 	m := newMarked(t, false)
 	to := m.copyWithOlderJournal(time.Now().Add(-time.Hour))
 	state, log, found, err := Open(to, "", m.o)
@@ -198,7 +198,7 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	disktest.LastFile(t, filepath.Join(kept, logName), "segment.*")
 }
 
-func TestQuarantine_IsBoundedAndCountsRepairs(t *testing.T) {
+func TestQuarantine_LimitsKeptCopiesAndCountsRepairs(t *testing.T) {
 	m, now := newMarked(t, false), time.Now()
 	if _, err := Quarantine(m.dir, "", QuarantineOptions{ConfirmedByQuorum: true, Now: now}); !errors.Is(err, diskerr.ErrInUse) {
 		t.Fatalf("with open files: %v, want ErrInUse", err)
@@ -250,7 +250,7 @@ func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 	require.NoError(m, scrub())
 }
 
-func TestScrub_IgnoresFilesThatComeAndGo(t *testing.T) {
+func TestScrub_ToleratesConcurrentFileCreationAndDeletion(t *testing.T) {
 	m := newMarked(t, true)
 	done := make(chan error, 1)
 	go func() {

@@ -198,9 +198,9 @@ func TestDecodeRequest_RejectsNullACLInMulti(t *testing.T) {
 	}
 }
 
-// TestDecodeRequest_EarlierMultiErrorHidesNullACL: a null ACL is not reported if ZooKeeper refuses the multi because
+// TestDecodeRequest_EarlierErrorInMultiTakesPrecedenceOverNullACL: a null ACL is not reported if ZooKeeper refuses the multi because
 // of an earlier operation.
-func TestDecodeRequest_EarlierMultiErrorHidesNullACL(t *testing.T) {
+func TestDecodeRequest_EarlierErrorInMultiTakesPrecedenceOverNullACL(t *testing.T) {
 	read, remove := &GetData{Path: "/a"}, &Delete{Path: "/a"}
 	for _, c := range []struct {
 		before []Request

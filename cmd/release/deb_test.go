@@ -14,7 +14,7 @@ import (
 const oldest = "838eb4d"
 
 // The test starts from a server that was installed without the Debian package, and installs the package over it.
-func TestDeb_InstallUpgradeRemovePurge(t *testing.T) {
+func TestDeb_PackageCanBeInstalledUpgradedRemovedAndPurged(t *testing.T) {
 	m := newMachine(t)
 	output(t, exec.Command("cp", released(t, "*.deb"), filepath.Join(m.shared, "troupe.deb")))
 	buildOldest(t, filepath.Join(m.shared, "oldest"))

@@ -14,7 +14,7 @@ import (
 
 // The test type-checks the code for each release platform, to catch uses of Linux-only code. It does not build, which
 // would take minutes per platform.
-func TestPlatforms_AllTypeCheck(t *testing.T) {
+func TestPlatforms_CodeTypeChecksForEveryReleasePlatform(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)

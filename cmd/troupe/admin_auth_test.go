@@ -113,7 +113,7 @@ func editInConsole(t *testing.T, port string) {
 }
 
 // If another process has bound the admin port before the server could, 'troupe backup' must not send it a password.
-func TestBackup_SendsNoPasswordToImpostor(t *testing.T) {
+func TestBackup_SendsNoPasswordToOtherProcessOnAdminPort(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort="))

@@ -174,7 +174,7 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 }
 
 // After 'zkServer.sh start-foreground', the server has the script's pid, and its command line shows the zoo.cfg.
-func TestScripts_ForegroundKeepsPidAndShowsConfig(t *testing.T) {
+func TestScripts_StartForegroundKeepsPidAndShowsZooCfgInCommandLine(t *testing.T) {
 	t.Parallel()
 	home := install(t)
 	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), filepath.Join(home, "bin", "zkServer.sh"), "--config", filepath.Join(home, "conf"), "start-foreground")

@@ -115,7 +115,7 @@ func TestStart_ServerCanBeStoppedImmediately(t *testing.T) {
 	}
 }
 
-func TestSignals_ReopenTheLogAndLogGoroutines(t *testing.T) {
+func TestSignals_SIGHUPReopensLogAndSIGQUITDumpsGoroutines(t *testing.T) {
 	t.Parallel()
 	cfg, data := backgroundConfig(t)
 	expect(t, 0, "STARTED\n", "start", "--log-level", "error", cfg)

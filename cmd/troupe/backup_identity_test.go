@@ -10,7 +10,7 @@ import (
 
 // Even if clients have replaced every znode in the backup's snapshot, the next backup recognizes the ensemble by the
 // backup's log.
-func TestBackup_ContinuesAfterRestoreWithOnlyNewZnodes(t *testing.T) {
+func TestBackup_RecognizesEnsembleAfterAllZnodesWereReplaced(t *testing.T) {
 	t.Parallel()
 	s, to := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t)), filepath.Join(t.TempDir(), "backup")
 	c := dial(t, optionsOf(s.Addr))

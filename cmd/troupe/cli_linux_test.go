@@ -16,7 +16,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-func TestCLI_CreateMakesParentsAndDuSumsSubtrees(t *testing.T) {
+func TestCLI_CreateMakesParentsAndDuSumsSubtreeSizes(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")
 	cli := func(status int, want string, args ...string) {
@@ -73,7 +73,7 @@ func wantExit(t *testing.T, cmd *exec.Cmd, want int) {
 	}
 }
 
-func TestCLI_WatchStreamsUntilStoppedOrLost(t *testing.T) {
+func TestCLI_WatchPrintsEventsUntilInterruptedOrSessionLost(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, servers.ServerSpec{Binary: binary(t), Config: []string{"admin.enableServer=false", "minSessionTimeout=1000"}})
 	stopped, awaitStopped := streaming(t, nil, "cli", "--server", s.Addr, "watch", "-R", "/w")

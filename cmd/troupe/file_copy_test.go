@@ -49,7 +49,7 @@ func copyFiles(t *testing.T, from, to string) {
 
 // A file-by-file copy of a running server's data either starts with a state that once existed, or is refused with a
 // pointer to 'troupe backup'.
-func TestFileCopy_StartsConsistentOrIsRefused(t *testing.T) {
+func TestFileCopy_OfLiveDataDirStartsConsistentOrIsRefused(t *testing.T) {
 	t.Parallel()
 	rounds := 2
 	if n, err := strconv.Atoi(os.Getenv("TROUPE_COPIES")); err == nil {

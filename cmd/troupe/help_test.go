@@ -15,7 +15,7 @@ import (
 	"troupe/actors/actortest/wait"
 )
 
-func TestHelp_ListsSectionsAndSettingsOrFails(t *testing.T) {
+func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 	for _, c := range []struct {
 		words string
 		want  []string

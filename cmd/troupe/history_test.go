@@ -142,7 +142,7 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 
 // Requests from before the last checkpoint cannot be replayed, so 'troupe log' shows their results only if the
 // checkpoint's znodes reveal them.
-func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
+func TestLog_InfersResultsOfRequestsOlderThanCheckpoint(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "snapCount=50", "admin.enableServer=false")
 	c := dial(t, client.Options{Servers: []string{s.Addr}})

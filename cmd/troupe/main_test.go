@@ -164,7 +164,7 @@ func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
 	}
 }
 
-func TestServer_RefusesForeignData(t *testing.T) {
+func TestServer_RefusesUnusableZooKeeperData(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "version-2"), 0o755); err != nil {
 		t.Fatal(err)

@@ -11,9 +11,9 @@ import (
 	"troupe/bench/servers"
 )
 
-// TestMembers_ListRemoveAddAndReplace lists, removes, adds and replaces servers. The server lines have no client ports: each zoo.cfg has a clientPort
+// TestMembers_CanBeListedRemovedAddedAndReplaced lists, removes, adds and replaces servers. The server lines have no client ports: each zoo.cfg has a clientPort
 // of its own.
-func TestMembers_ListRemoveAddAndReplace(t *testing.T) {
+func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	one := e.Servers[0].Addr

@@ -241,7 +241,7 @@ func holder(t *testing.T, dataDir string) int {
 	return pid
 }
 
-func TestBackground_StartStatusRestartAndStop(t *testing.T) {
+func TestBackground_ServerCanBeStartedQueriedRestartedAndStopped(t *testing.T) {
 	t.Parallel()
 	cfg, data := backgroundConfig(t)
 	expect(t, 1, "no server runs on "+data, "status", "--config", cfg)
@@ -267,7 +267,7 @@ func TestBackground_StartStatusRestartAndStop(t *testing.T) {
 	expect(t, 1, "no server runs on "+data, "status", cfg)
 }
 
-func TestStatus_DoesNotNeedTheWhitelist(t *testing.T) {
+func TestStatus_WorksWithoutFourLetterWordWhitelist(t *testing.T) {
 	t.Parallel()
 	cfg, _ := backgroundConfig(t)
 	text, err := os.ReadFile(cfg)

@@ -19,7 +19,7 @@ import (
 
 // Ctrl-C while the command waits for the new leader ends it with the takeover's state. The test fakes a server to which
 // the old ensemble has handed over.
-func TestTakeover_InterruptWhileAwaitingLeaderReportsState(t *testing.T) {
+func TestTakeover_CtrlCDuringElectionPrintsMigrationState(t *testing.T) {
 	program, dir := binary(t), t.TempDir()
 	held, err := daemon.LockDataDir(dir)
 	if err != nil {

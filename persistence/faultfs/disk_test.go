@@ -199,7 +199,7 @@ func TestQuota_FailsWritesBeyondLimit(t *testing.T) {
 	}
 }
 
-func TestFail_HitsTheChosenOperation(t *testing.T) {
+func TestFail_InjectsErrorIntoNthOperation(t *testing.T) {
 	d := faultfs.New(1, nil)
 	s := open(t, d)
 	d.FailNth(faultfs.Create, 2, syscall.EIO)
@@ -233,7 +233,7 @@ func TestSlowSync_DelaysSyncs(t *testing.T) {
 	}
 }
 
-func TestDisk_WrapsRealFiles(t *testing.T) {
+func TestDisk_WorksOnTopOfRealFiles(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, func(name string) (storage.Storage, error) { return storage.OpenFile(dir+"/"+name, false) })
 	value := bytes.Repeat([]byte("value"), 100)

@@ -62,7 +62,7 @@ func TestLosePower_DoesNotAffectClosedDirectories(t *testing.T) {
 	}
 }
 
-func TestBreak_FailsEveryOperationOfAKind(t *testing.T) {
+func TestFailAlways_FailsEveryOperationOfAKind(t *testing.T) {
 	d := faultfs.New(1, nil)
 	w := create(t, open(t, d), journal, "a")
 	d.FailAlways(faultfs.Sync, syscall.EIO)

@@ -44,7 +44,7 @@ func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 	}
 }
 
-func TestSideFile_NoCorruptionLooksLikeALaterVersion(t *testing.T) {
+func TestMetadataFile_CorruptionIsNotMistakenForNewerFormat(t *testing.T) {
 	sample, err := os.ReadFile("testdata/voters.1")
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"troupe/wire"
 )
 
-func TestExport_KeepsItsIteratorOnlyWhileItIsRead(t *testing.T) {
+func TestExport_ReleasesIdleLevelDBIterator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := mustOpenState(t, "state", ldb.Options{Open: faultfs.New(1, nil).Open})
 		for i := range 4 {

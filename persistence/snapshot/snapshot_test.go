@@ -220,7 +220,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	settles(t, "deleted", s.Size, live*3/4)
 }
 
-func TestSnapshot_CancelWaitsUnblocksCommit(t *testing.T) {
+func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})
 	defer s.Close()

@@ -173,10 +173,10 @@ func TestJournalWriter_RefusesNewerFormat(t *testing.T) {
 	}
 }
 
-// TestJournalWriter_HonorsSuspectMarkerOfEarlierStart simulates a start that dropped a corrupt tail, and crashed before
+// TestJournalWriter_RemembersDroppedCorruptTailAfterCrash simulates a start that dropped a corrupt tail, and crashed before
 // it recorded that in the log's metadata. The next start finds only ldb.SuspectMarker, and must mark the log as not
 // intact.
-func TestJournalWriter_HonorsSuspectMarkerOfEarlierStart(t *testing.T) {
+func TestJournalWriter_RemembersDroppedCorruptTailAfterCrash(t *testing.T) {
 	l, o, _ := withJournalWriter(t)
 	if err := l.EnterEpoch(9, "x"); err != nil {
 		t.Fatal(err)

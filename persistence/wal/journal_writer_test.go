@@ -48,8 +48,8 @@ func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry)
 	return l, o, all
 }
 
-// TestJournalWriter_IsReadWhileItIsWritten reads the newest segment from random records on.
-func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
+// TestJournalWriter_OpenSegmentCanBeReadFromAnyZxid reads the newest segment from random records on.
+func TestJournalWriter_OpenSegmentCanBeReadFromAnyZxid(t *testing.T) {
 	l, _, all := withJournalWriter(t)
 	rnd := rand.New(rand.NewSource(2))
 	for range 300 {
@@ -75,7 +75,7 @@ func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
 
 // The test starts a batch so close to the end of a journal block that only the fragment header fits there, and no
 // payload.
-func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
+func TestJournalWriter_HandlesBatchStartingAtBlockBoundary(t *testing.T) {
 	l, _, all := withJournalWriter(t)
 	z := all[len(all)-1].Zxid
 	add := func(size int) {

@@ -33,9 +33,9 @@ func TestLog_StandaloneLogWithRecordsIsIntact(t *testing.T) {
 	})
 }
 
-// TestLog_IsIntactOnlyAfterEnteringEpoch checks that the log of a member that starts empty is not intact while it
+// TestLog_EmptyMemberIsCompleteOnlyAfterSyncWithLeader checks that the log of a member that starts empty is not intact while it
 // receives the leader's records, but only once the member has entered the epoch.
-func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
+func TestLog_EmptyMemberIsCompleteOnlyAfterSyncWithLeader(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)
 		if err := l.SetAcceptedEpoch(1); err != nil {

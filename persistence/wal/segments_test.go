@@ -47,9 +47,9 @@ func segmentDirs(t *testing.T, dir string) []string {
 	return found
 }
 
-// TestSegments_EpochEndsNeedNoReadOfFullSegments checks that EpochEnds, which every election calls, does not read full
+// TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments checks that EpochEnds, which every election calls, does not read full
 // segments, also after a start. If the ends are not stored, it reads the segments once.
-func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
+func TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments(t *testing.T) {
 	t.Parallel()
 	dir, o := t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 4<<10, 16<<10
@@ -103,7 +103,7 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 
 // A reader starts before the newest segment is full, and so sees only a part of it. The epoch ends that this reader
 // finds must not be cached as those of the whole segment.
-func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
+func TestSegments_StaleReaderDoesNotCacheEpochBoundaries(t *testing.T) {
 	dir, o := t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 8<<10, 64<<10
 	l, _ := mustOpenLog(t, dir, o)
@@ -267,9 +267,9 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 	}
 }
 
-// TestSegments_OpenDeletesUnlistedSegments checks that the next opening removes directories of segments that are not
+// TestSegments_OpenDeletesOrphanSegments checks that the next opening removes directories of segments that are not
 // part of the log. The log's format is raised only when it has segments.
-func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
+func TestSegments_OpenDeletesOrphanSegments(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	there := segmentDirs(t, dir)
 	for _, name := range []string{"segment.0", "segment.77"} {
@@ -295,7 +295,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 }
 
 // A segment that has records but is missing from the segment list must be reported as damage, not deleted.
-func TestSegments_UnlistedSegmentWithRecordsIsDamage(t *testing.T) {
+func TestSegments_OrphanSegmentWithRecordsIsReportedAsCorruption(t *testing.T) {
 	dir, o, all := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
 	there := l.segments

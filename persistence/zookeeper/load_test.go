@@ -19,9 +19,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLoad_FuzzySnapshotPlusLogsGivesServersTree loads snapshots that were written while clients changed the tree. With
+// TestLoad_FuzzySnapshotPlusLogsReproducesTree loads snapshots that were written while clients changed the tree. With
 // the logs replayed, the tree must be the server's.
-func TestLoad_FuzzySnapshotPlusLogsGivesServersTree(t *testing.T) {
+func TestLoad_FuzzySnapshotPlusLogsReproducesTree(t *testing.T) {
 	for seed := range uint64(100) {
 		a := newApache(t, seed, seed%5 == 0)
 		for range 1 + a.rand.IntN(60) {

@@ -13,7 +13,7 @@ import (
 	"troupe/wire"
 )
 
-func TestApache_EveryCallWorksAgainstZooKeeper(t *testing.T) {
+func TestApache_EveryClientCallWorksAgainstZooKeeper(t *testing.T) {
 	t.Parallel()
 	if err := servers.CheckInstalled(servers.Apache); err != nil {
 		t.Skip(err)

@@ -254,7 +254,7 @@ func TestDial_FailsOverToNextServer(t *testing.T) {
 	})
 }
 
-func TestConn_CloseEndsSessionButAbandonDoesNot(t *testing.T) {
+func TestConn_CloseEndsSessionButDroppingConnectionDoesNot(t *testing.T) {
 	ops := make(chan wire.OpCode, 10)
 	s := startFake(t, func(_ *fakeConn, r request) (wire.Reply, bool) {
 		ops <- r.op

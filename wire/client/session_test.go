@@ -279,7 +279,7 @@ func TestSession_WaitEndsWithContext(t *testing.T) {
 	}
 }
 
-func TestSession_CloseWhileConnecting(t *testing.T) {
+func TestSession_CanBeClosedWhileConnecting(t *testing.T) {
 	s := startFake(t, echo)
 	s.hello = func(wire.ConnectRequest, *wire.ConnectResponse) bool { return false }
 	session, err := Open(Options{Servers: []string{s.addr()}}, nil)

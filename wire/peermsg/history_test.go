@@ -6,7 +6,7 @@ import (
 	"troupe/wire"
 )
 
-func TestTenureHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
+func TestEpochHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 	h := History{}.Append(Tenure{5, 50}).Append(Tenure{9, 90})
 	other := h[:1].Append(Tenure{8, 80})
 	for e, parts := range map[wire.Epoch]bool{1: false, 5: false, 7: false, 8: true, 9: true, 12: true} {
@@ -28,7 +28,7 @@ func TestTenureHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 	}
 }
 
-func TestHistory_DetectsAbandonedZxids(t *testing.T) {
+func TestHistory_DetectsZxidsDiscardedByLaterLeader(t *testing.T) {
 	h := History{}.AppendAfter(0, Tenure{1, 10}).AppendAfter(wire.MakeZxid(1, 50), Tenure{2, 20}).AppendAfter(wire.MakeZxid(2, 7), Tenure{4, 40})
 	for z, lacks := range map[wire.Zxid]bool{wire.MakeZxid(1, 50): false, wire.MakeZxid(1, 51): true, wire.MakeZxid(2, 7): false, wire.MakeZxid(2, 8): true, wire.MakeZxid(3, 1): true, wire.MakeZxid(4, 9): false} {
 		if h.IsAbandoned(z) != lacks {

@@ -49,8 +49,8 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	}
 }
 
-// TestJoinID_DiffersWhenServersJoinEachOther: if two servers try to join each other, their JoinIDs differ, and later attempts have higher ones.
-func TestJoinID_DiffersWhenServersJoinEachOther(t *testing.T) {
+// TestJoinID_DiffersWhenTwoServersTryToFollowEachOther: if two servers try to join each other, their JoinIDs differ, and later attempts have higher ones.
+func TestJoinID_DiffersWhenTwoServersTryToFollowEachOther(t *testing.T) {
 	all := append(wideIDs, 1, 2, 254, 257, 1025)
 	for _, a := range all {
 		for _, b := range all {

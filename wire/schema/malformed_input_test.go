@@ -28,8 +28,8 @@ func TestUnpack_BoundsAllocationOnBadLengths(t *testing.T) {
 	}
 }
 
-// TestUnpack_BoundsAllocationOnDenseInput decodes the values that take most memory for their length.
-func TestUnpack_BoundsAllocationOnDenseInput(t *testing.T) {
+// TestUnpack_BoundsAllocationOnManyTinyElements decodes the values that take most memory for their length.
+func TestUnpack_BoundsAllocationOnManyTinyElements(t *testing.T) {
 	ids := append([]byte{0x9b, 1, 1, 1, 1, 1, 1, 1, 1, 0, 0xdd, 0, 0x04, 0, 0}, bytes.Repeat([]byte{0x92, 0xa0, 0xa0}, 1<<18)...)
 	acls := append([]byte{0x9d, 1, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 0xdd, 0, 0x04, 0, 0}, bytes.Repeat([]byte{0x93, 0, 0xa0, 0xa0}, 1<<18)...)
 	wiretest.CheckAllocation(t, "record", func(b []byte) { _, _ = UnpackRecord(b) }, append(ids, 0xc0))

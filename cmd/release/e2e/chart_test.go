@@ -24,7 +24,7 @@ func TestChart_PodTemplateDoesNotDependOnReplicas(t *testing.T) {
 	}
 }
 
-func TestChart_RendersValues(t *testing.T) {
+func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 	n := tools(t)
 	for values, want := range map[string][]string{
 		"replicas: 0": {`TROUPE_ENSEMBLE_SIZE: "3"`},
@@ -45,7 +45,7 @@ func TestChart_RendersValues(t *testing.T) {
 	}
 }
 
-func TestChart_RefusesBadValuesByName(t *testing.T) {
+func TestChart_InvalidValueIsRefusedAndNamed(t *testing.T) {
 	n := tools(t)
 	for values, name := range map[string]string{
 		"replicaCount: 3":             "replicaCount",

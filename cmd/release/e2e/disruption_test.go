@@ -51,7 +51,7 @@ func TestRollingUpdate_WaitsForAVoterThatIsDown(t *testing.T) {
 	n.verify(3)
 }
 
-func TestRollingUpdate_HandsOverTheVoteIfAVoterStaysDown(t *testing.T) {
+func TestRollingUpdate_ContinuesWithoutOutageIfAVoterStaysDown(t *testing.T) {
 	n := newNamespace(t)
 	n.start(3, "terminationGracePeriodSeconds=60")
 	n.breakPod("zk-0")

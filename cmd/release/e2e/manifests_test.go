@@ -37,7 +37,7 @@ func TestTemplate_ApplyingAgainKeepsTheQuorumSecret(t *testing.T) {
 
 // The previous release's chart has generated a random quorum secret. The upgrade must keep it, because the running
 // servers use it.
-func TestTemplate_UpgradeFromThePreviousReleaseAndAddABackupVolume(t *testing.T) {
+func TestTemplate_UpgradeAndNewBackupVolumeLoseNoWrite(t *testing.T) {
 	if *previousDir == "" {
 		t.Skip("-previous names no release")
 	}
@@ -77,7 +77,7 @@ func TestManifests_RunWithoutHelm(t *testing.T) {
 	n.awaitMembers(3, 3)
 }
 
-func TestBitnami_ChartRunsTheImage(t *testing.T) {
+func TestBitnami_HelmChartWorksWithTroupeImage(t *testing.T) {
 	if *bitnamiChart == "" {
 		t.Skip("-bitnami names no chart")
 	}

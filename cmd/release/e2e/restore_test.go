@@ -71,7 +71,7 @@ func (n *namespace) exportWith(zxid string) string {
 	return n.must(n.restoreScript("zk-0", "", "export"))
 }
 
-func TestRestore_FromOnePodsBackup(t *testing.T) {
+func TestRestore_FromOnePodsBackupRestoresAllPods(t *testing.T) {
 	n := newNamespace(t)
 	n.start(3, "backup.every=5s")
 	n.awaitBackup() // the backup cannot restore states before its first snapshot
@@ -125,7 +125,7 @@ func TestRestore_CanBeCancelledAndUsesThePodsTimeZone(t *testing.T) {
 	n.commit(n.stage(archive, "--time", tokyo))
 }
 
-func TestRestore_OfASubtreeAndIntoANewReleaseWithALogVolume(t *testing.T) {
+func TestRestore_WorksForSubtreeAndIntoNewHelmRelease(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1, "backup.every=5s")
 	n.awaitBackup()

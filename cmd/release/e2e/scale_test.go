@@ -6,7 +6,7 @@ import (
 )
 
 // The test scales up from one server. When the new pods start, the cluster's DNS cache still lists only the first pod.
-func TestScale_FromOneServerAndRollBack(t *testing.T) {
+func TestScale_FromOneServerToThreeCanBeRolledBack(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1)
 	n.refused(n.evict("zk-0"), "disruption budget")
@@ -44,7 +44,7 @@ func TestScale_UpAndDownRestartsNoServer(t *testing.T) {
 	n.verify(3)
 }
 
-func TestScale_HelmChangesReplicasAfterKubectl(t *testing.T) {
+func TestScale_HelmCanChangeReplicasAfterKubectlScale(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1)
 	n.scale(2)

@@ -52,7 +52,7 @@ func (i *issuer) issue(expiry time.Time) {
 		encode("CERTIFICATE")(x509.CreateCertificate(rand.Reader, i.ca, i.ca, i.key.Public(), i.key))))
 }
 
-func TestTLS_OnlyWithClientCertificates(t *testing.T) {
+func TestTLS_ClientsNeedCertificatesOnTLSOnlyEnsemble(t *testing.T) {
 	n := newNamespace(t)
 	ca := newIssuer(n)
 	ca.issue(time.Now().AddDate(0, 2, 0))
@@ -95,7 +95,7 @@ func TestLogins_ToolsKeepWorkingAfterAUserIsAdded(t *testing.T) {
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
 }
 
-func TestLogins_FromASecretAndTLSOnARunningRelease(t *testing.T) {
+func TestLogins_AuthFromSecretAndTLSCanBeEnabledOnRunningEnsemble(t *testing.T) {
 	n := newNamespace(t)
 	users := func(names, passwords string) {
 		n.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, metadata: {name: own}, stringData: {users: %q, passwords: %q}}", names, passwords))

@@ -37,7 +37,7 @@ func TestUpgrade_ExpandsVolumes(t *testing.T) {
 	n.verify(1)
 }
 
-func TestUpgrade_FromThePreviousReleaseAndBack(t *testing.T) {
+func TestUpgrade_FromPreviousReleaseCanBeRolledBack(t *testing.T) {
 	if *previousDir == "" {
 		t.Skip("-previous names no release")
 	}

@@ -86,7 +86,7 @@ func TestShell_RunsChartScripts(t *testing.T) {
 }
 
 // The builtin exec replaces the shell's process, so the new program receives the container's signals.
-func TestShell_ExecKeepsTheProcess(t *testing.T) {
+func TestShell_ExecReplacesShellAndKeepsPid(t *testing.T) {
 	dir := shells(t)
 	cmd := exec.CommandContext(t.Context(), filepath.Join(dir, "bash"), "-ec", "echo $$; exec bash -c 'echo $$'")
 	cmd.Env = []string{"PATH=" + dir}

@@ -115,7 +115,7 @@ func gapped() *Manifest {
 }
 
 // A restore starts from the nearest snapshot before the target zxid. A zxid in a gap of the log is refused.
-func TestBaseSnapshot_IsNearestOneWithoutAGap(t *testing.T) {
+func TestBaseSnapshot_RestoreStartsFromNearestSnapshotWithGaplessLog(t *testing.T) {
 	for z, want := range map[Zxid]string{0xf: "begins at 0x10", 0x10: "0x10", 0x20: "0x10", 0x21: "between 0x20 and 0x40", 0x40: "0x40", 0x4f: "0x40", 0x50: "0x50", 0x60: "0x50", 0x61: "ends at 0x60"} {
 		s, err := gapped().base(z)
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && s.Zxid.String() != want {
@@ -197,7 +197,7 @@ func TestParse_AcceptsCommonZxidTimeAndDurationFormats(t *testing.T) {
 }
 
 // If the server is taking another snapshot, the error says so, although the server's response gives no reason.
-func TestSource_ExplainsConcurrentSnapshot(t *testing.T) {
+func TestSource_ErrorSaysThatAnotherSnapshotIsRunning(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusTooManyRequests)
 		_, _ = w.Write([]byte(`{"command": "snapshot", "error": null}`)) // a failed write makes the test's request fail
@@ -234,7 +234,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 }
 
 // findTxnID uses the newest snapshot at or before the given zxid, even if the backup has a later one.
-func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
+func TestFindTxnID_IgnoresSnapshotsAfterGivenZxid(t *testing.T) {
 	dir, m := sampleBackup(t)
 	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
 	if mark, err := m.findTxnID(directory(dir), 9); err != nil || mark.Zxid == 0 || mark.Zxid > 9 {

@@ -81,7 +81,7 @@ func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
 	}
 }
 
-func TestCompaction_DamageIsReportedAndLeadsToASnapshot(t *testing.T) {
+func TestCompaction_DamagedLogFileIsReportedAndForcesNewSnapshot(t *testing.T) {
 	dir, m := manyLogs(t)
 	name := m.Logs[3].File
 	if err := corruptFile(dir.path(name)); err != nil {

@@ -73,7 +73,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 
 // If a file that the newest state needs is truncated or missing, the next backup copies a snapshot and says why. The
 // newest state is then restorable, and the following backup is incremental.
-func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
+func TestTake_TruncatedBackupFileForcesNewSnapshot(t *testing.T) {
 	cfg := fakeServer(t, true)
 	tears := map[string]func(path string) error{"is missing": os.Remove, "has 3 bytes": func(path string) error { return os.Truncate(path, 3) }}
 	for what, tear := range tears {
@@ -100,9 +100,9 @@ func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
 	}
 }
 
-// TestTake_RecoversFromDamagedSnapshotWithoutLog: after an earlier snapshot was removed or damaged, the next backup copies all data, although the
+// TestTake_ReplacesDamagedSnapshotAfterServerPurgedItsLog: after an earlier snapshot was removed or damaged, the next backup copies all data, although the
 // servers no longer have their logs.
-func TestTake_RecoversFromDamagedSnapshotWithoutLog(t *testing.T) {
+func TestTake_ReplacesDamagedSnapshotAfterServerPurgedItsLog(t *testing.T) {
 	cfg := fakeServer(t, false)
 	for what, harm := range map[string]func(path string) error{"missing": os.Remove, "spoiled": corruptFile} {
 		dir, m := sampleBackup(t)

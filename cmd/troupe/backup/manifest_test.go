@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestRead_ExplainsPathWithoutBackup: the error for a path without a backup says what the path contains, and names a
+// TestRead_ErrorExplainsThatPathHasNoBackup: the error for a path without a backup says what the path contains, and names a
 // backup in a subdirectory.
-func TestRead_ExplainsPathWithoutBackup(t *testing.T) {
+func TestRead_ErrorExplainsThatPathHasNoBackup(t *testing.T) {
 	dir, _ := sampleBackup(t)
 	for path, want := range map[string]string{
 		filepath.Join(dir, "nothing"):      "no such file",

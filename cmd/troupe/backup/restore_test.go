@@ -13,7 +13,7 @@ import (
 )
 
 // Two restores within one second must move the previous data to directories with different names.
-func TestAsideDirSuffix_IsUniqueWithinOneSecond(t *testing.T) {
+func TestAsideDirSuffix_DiffersForTwoRestoresInOneSecond(t *testing.T) {
 	log, data, now := t.TempDir(), t.TempDir(), time.Unix(0, 0)
 	for _, want := range []string{".before-19700101T000000Z", ".before-19700101T000000Z-2", ".before-19700101T000000Z-3"} {
 		got := persistence.UnusedAsideSuffix(now, log, data)

@@ -164,9 +164,9 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 	}
 }
 
-// TestNewSources_DetectsRemoteServers: a password is not sent to another machine as plain text, even if the user names the zoo.cfg of its
+// TestNewSources_RemoteServersGetNoCleartextPassword: a password is not sent to another machine as plain text, even if the user names the zoo.cfg of its
 // server.
-func TestNewSources_DetectsRemoteServers(t *testing.T) {
+func TestNewSources_RemoteServersGetNoCleartextPassword(t *testing.T) {
 	servers := []serverlist.Server{{ID: 1, Host: "zk1", QuorumPort: 1}, {ID: 2, Host: "zk2", QuorumPort: 2}, {ID: 3, Host: "zk3", QuorumPort: 3}}
 	at := func(id int, address string) *config.Config {
 		return &config.Config{MyID: servers[id-1].ID, Servers: servers, Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080 + id, Address: address}}

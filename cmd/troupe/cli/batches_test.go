@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestBatches_ObeyCountAndSizeLimits(t *testing.T) {
+func TestBatches_DeleteallSplitsMultisByCountAndSize(t *testing.T) {
 	for _, c := range []struct {
 		paths, length, maxRequests int
 		want                       []int

@@ -57,9 +57,9 @@ func runCounted(t *testing.T, s settings, addr, chroot, script string) (printed 
 	return out.String(), len(slices.DeleteFunc(slices.Clone(proxy.lines), func(line string) bool { return line[0] != '>' })) - 2
 }
 
-// TestLister_KeeperRequestsGiveTheSameResultsWithFewerRequests compares the output and the resulting tree with and
+// TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips compares the output and the resulting tree with and
 // without ClickHouse Keeper's extensions.
-func TestLister_KeeperRequestsGiveTheSameResultsWithFewerRequests(t *testing.T) {
+func TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips(t *testing.T) {
 	asJSON, shortFrames := settings{json: true}, settings{client: javaConfig{maxFrame: 4000}}
 	with, without := serveTrees(t, "all"), serveTrees(t, "none")
 	for _, c := range []struct {

@@ -138,7 +138,7 @@ func TestTerminal_CursorTracksWideCharacters(t *testing.T) {
 }
 
 // A watch event arrives after the user has pressed Enter, while the terminal is still in raw mode.
-func TestTerminal_EventAfterEnterStartsAtColumnZero(t *testing.T) {
+func TestTerminal_WatchEventAfterEnterIsPrintedAtLineStart(t *testing.T) {
 	p := openPty(t)
 	if _, err := term.MakeRaw(int(p.device.Fd())); err != nil {
 		t.Fatal(err)

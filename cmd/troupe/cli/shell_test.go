@@ -143,7 +143,7 @@ func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 }
 
 // An interrupt ends a shell that is waiting for the next line of a script, and the shell reports failure.
-func TestShell_InterruptFailsAWaitingScript(t *testing.T) {
+func TestShell_InterruptWhileWaitingForInputExitsWithFailure(t *testing.T) {
 	in, feed := io.Pipe()
 	defer feed.Close()
 	printed, out := io.Pipe()

@@ -192,7 +192,7 @@ func (s *smallServer) event(t *testing.T, path string) {
 	}
 }
 
-func TestTerminal_EditsCompletesAndRecalls(t *testing.T) {
+func TestTerminal_SupportsLineEditingTabCompletionAndHistory(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	server, p := startSmallServer(t), openPty(t)

@@ -38,7 +38,7 @@ func TestTrees_DiffListsDifferingZnodeFields(t *testing.T) {
 
 // A data directory may hold a stored copy of Keeper's virtual znodes. Servers hide it from clients, so compare does,
 // too.
-func TestHideVirtual_RemovesKeeperPaths(t *testing.T) {
+func TestHideVirtual_ComparisonIgnoresClickHouseKeeperSystemZnodes(t *testing.T) {
 	keeper := schema.Znode{ChildrenCreated: 3}
 	stored := tree(map[string]wire.Stat{"/keeper": keeper.Stat(3), "/keeper/configs": {}, "/keeper/feature_flags": {}, "/keeper/config": {}, "/keeper/config/below": {}})
 	stored.hideVirtual()

@@ -30,7 +30,7 @@ func (c countingConn) Write(b []byte) (int, error) {
 
 // Reading with ClickHouse Keeper's list-with-data request gives the same tree as reading each znode separately, with
 // half the requests. That also holds where the list request fails. Neither way shows Keeper's virtual znodes.
-func TestRead_KeeperListWithDataGivesSameTree(t *testing.T) {
+func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 	addr := zktest.Start(t).Addr()
 	all := []wire.Request{loadgen.CreateRequest("/keeper", nil), loadgen.CreateRequest("/keeper/mine", []byte{}), loadgen.CreateRequest("/long", nil)}
 	for i := range 1000 {

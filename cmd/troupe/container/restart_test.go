@@ -8,7 +8,7 @@ import (
 )
 
 // A pod's /conf survives a container restart. A generated zoo.cfg is then rewritten, and a user's own is kept.
-func TestWriteZooCfg_RegeneratesOnlyItsOwnFile(t *testing.T) {
+func TestWriteZooCfg_RewritesGeneratedFileButKeepsUsersFile(t *testing.T) {
 	write := func(dir, size string) string {
 		s := read(t, map[string]string{"ZOO_CONF_DIR": dir, "TROUPE_ENSEMBLE_SERVERS": "zk", "TROUPE_ENSEMBLE_SIZE": size})
 		s.RegenerateConfig = true

@@ -27,9 +27,9 @@ func read(t *testing.T, variables map[string]string, there ...string) *Setup {
 	return s
 }
 
-// TestRead_MatchesTheOfficialImage: zoo.cfg and myid are as docker-entrypoint.sh of ZooKeeper's
+// TestRead_GeneratesSameZooCfgAsOfficialZooKeeperImage: zoo.cfg and myid are as docker-entrypoint.sh of ZooKeeper's
 // official image writes them with the same variables.
-func TestRead_MatchesTheOfficialImage(t *testing.T) {
+func TestRead_GeneratesSameZooCfgAsOfficialZooKeeperImage(t *testing.T) {
 	for name, c := range map[string]struct {
 		env          map[string]string
 		zooCfg, myID string

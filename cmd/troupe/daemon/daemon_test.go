@@ -153,7 +153,7 @@ func fakePort(t *testing.T, answers func(request string) string) *config.Config 
 	return &config.Config{ClientAddress: "127.0.0.1", ClientPort: l.Addr().(*net.TCPAddr).Port}
 }
 
-func TestMode_UsesSrvrOrConnectProbe(t *testing.T) {
+func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 	const refused = "srvr is not executed because it is not in the whitelist.\n"
 	const response = "\x00\x00\x00\x24\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	for name, c := range map[string]struct {
@@ -195,7 +195,7 @@ func TestAddress_MapsWildcardToLocalhost(t *testing.T) {
 	}
 }
 
-func TestDrainOutput_ReturnsOutputOnce(t *testing.T) {
+func TestDrainOutput_ReturnsCrashOutputAndTruncatesFile(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "a.log")
 	for _, step := range []struct {
 		printed string

@@ -29,9 +29,9 @@ func TestPrint_AlignsWideCharacters(t *testing.T) {
 	}
 }
 
-// TestPrint_EmptyResultNamesTimeRange checks that an empty result for a time range does not claim that the whole log
+// TestPrint_EmptyResultMentionsQueriedTimeRange checks that an empty result for a time range does not claim that the whole log
 // has no match.
-func TestPrint_EmptyResultNamesTimeRange(t *testing.T) {
+func TestPrint_EmptyResultMentionsQueriedTimeRange(t *testing.T) {
 	for want, asked := range map[string]Query{"is about /a.": {Path: "/a"}, "is about /a in that time.": {Path: "/a", Since: time.Unix(1, 0)}} {
 		h := newScan(asked).h
 		var out strings.Builder

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRollback_UndoesOnlyAScalingByHelm(t *testing.T) {
+func TestRollback_RevertsReplicaCountOnlyIfHelmChangedIt(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		live      int
@@ -38,7 +38,7 @@ func claimsOf(text string) (claims []claim) {
 	return claims
 }
 
-func TestCompareClaims_RefusesChangesThatStrandData(t *testing.T) {
+func TestCompareClaims_RefusesVolumeChangesThatWouldOrphanData(t *testing.T) {
 	for _, c := range []struct {
 		live, want      string
 		differ, refused bool

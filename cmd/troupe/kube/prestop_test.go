@@ -43,7 +43,7 @@ func terminationOf(replicas int, members, pods string) termination {
 
 func leads(t *termination) { t.health.Members[1].Leader = true }
 
-func TestSuccessor_IsTheHighestOrdinalThatStays(t *testing.T) {
+func TestSuccessor_NextLeaderIsRunningVoterWithHighestOrdinal(t *testing.T) {
 	for pods, want := range map[string]wire.ServerID{"r1rrr": 5, "r1rr0": 4, "r1ruu": 3} {
 		if got := terminationOf(5, "vvvvv", pods).successor(); got != want {
 			t.Errorf("pods %s: successor = %d, want %d", pods, got, want)

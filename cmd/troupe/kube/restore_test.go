@@ -50,7 +50,7 @@ func TestStaging_RefusesWhatIsNotABackupArchive(t *testing.T) {
 	}
 }
 
-func TestStaging_ClearRemovesThePlan(t *testing.T) {
+func TestStaging_ClearRemovesStagedRestore(t *testing.T) {
 	staging := StagingDir(filepath.Join(t.TempDir(), "staged"))
 	if err := staging.Save(RestorePlan{ID: "0x1-ab"}); err != nil {
 		t.Fatal(err)

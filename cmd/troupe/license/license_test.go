@@ -32,9 +32,9 @@ type linkedPackage struct {
 	}
 }
 
-// TestText_CoversEveryLinkedModule checks that the binary has the licence of every module that is linked on any
+// TestText_IncludesLicenseOfEveryLinkedModule checks that the binary has the licence of every module that is linked on any
 // platform.
-func TestText_CoversEveryLinkedModule(t *testing.T) {
+func TestText_IncludesLicenseOfEveryLinkedModule(t *testing.T) {
 	want := collect(t)
 	if *update {
 		var b bytes.Buffer

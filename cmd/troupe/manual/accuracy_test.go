@@ -45,7 +45,7 @@ func textUnder(t *testing.T, page, heading string) string {
 	return rest
 }
 
-func TestTroubleshooting_QuotesRealMessages(t *testing.T) {
+func TestTroubleshooting_PageQuotesOnlyMessagesThatExistInSource(t *testing.T) {
 	said := sources(t, "actors", "persistence", "cluster", "cmd/troupe")
 	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(textUnder(t, "troubleshooting", "The server does not start")+textUnder(t, "troubleshooting", "Backup failures"), -1)
 	if len(rows) < 5 {
@@ -60,7 +60,7 @@ func TestTroubleshooting_QuotesRealMessages(t *testing.T) {
 	}
 }
 
-func TestLimits_MatchTheCode(t *testing.T) {
+func TestLimits_DocumentedLimitsMatchTheCode(t *testing.T) {
 	limits := pageNamed(t, "limits").Text()
 	for _, l := range []struct{ page, folder, code string }{
 		{"a connect request | 1 KiB", "actors/clientconn/session", `maxHello\s+= 1 << 10`},
@@ -82,7 +82,7 @@ func TestLimits_MatchTheCode(t *testing.T) {
 	}
 }
 
-func TestMonitoring_NamesRealMetrics(t *testing.T) {
+func TestMonitoring_PageNamesOnlyMetricsThatExist(t *testing.T) {
 	there := sources(t, "actors/admin/monitor")
 	names := regexp.MustCompile(`\b[a-z]+(?:_[a-z]+)+\b`).FindAllString(textUnder(t, "monitoring", "Metrics"), -1)
 	if len(names) < 10 {
@@ -95,7 +95,7 @@ func TestMonitoring_NamesRealMetrics(t *testing.T) {
 	}
 }
 
-func TestMessages_ReferToRealPagesAndHeadings(t *testing.T) {
+func TestMessages_ReferOnlyToExistingManualPages(t *testing.T) {
 	named := regexp.MustCompile(`(?:see ([A-Z][a-z ]+) in )?'troupe help ([a-z-]+)'`).FindAllStringSubmatch(sources(t, "actors", "persistence", "cluster", "cmd/troupe"), -1)
 	if len(named) < 3 {
 		t.Fatalf("found %d source locations in the manual, want at least 3", len(named))
@@ -109,7 +109,7 @@ func TestMessages_ReferToRealPagesAndHeadings(t *testing.T) {
 	}
 }
 
-func TestPages_ShowRealCommands(t *testing.T) {
+func TestPages_ShowOnlyCommandsThatExist(t *testing.T) {
 	registered := sources(t, "cmd/troupe", "bench/chaos", "bench/command")
 	shown := regexp.MustCompile(`(?m)^ *(?:\./)?troupe ([a-z-]+)`)
 	for _, p := range Pages {

@@ -16,9 +16,9 @@ import (
 	"troupe/actors/ensemble/reason"
 )
 
-// TestCodes_ListEveryReasonAndLogEvent checks that the manual lists every unavailability reason and log event. It also
+// TestCodes_ManualListsEveryUnavailabilityReasonAndLogEvent checks that the manual lists every unavailability reason and log event. It also
 // fails for a log event at level info or above that has no code.
-func TestCodes_ListEveryReasonAndLogEvent(t *testing.T) {
+func TestCodes_ManualListsEveryUnavailabilityReasonAndLogEvent(t *testing.T) {
 	var reasons []string
 	for _, r := range reason.AllTemplates() {
 		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, EscapeCell(strings.ReplaceAll(r.Text, "{}", "…"))))

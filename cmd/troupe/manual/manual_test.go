@@ -85,7 +85,7 @@ func TestPages_HaveNoBrokenLinks(t *testing.T) {
 	}
 }
 
-func TestContents_LinksToOperatorPagesOnly(t *testing.T) {
+func TestContents_OmitsContributorPages(t *testing.T) {
 	text := pageNamed(t, ContentsPage).Text()
 	for _, p := range Pages[1:] {
 		if linked, want := strings.Contains(text, "("+p.File()), p.Group != Contributing; linked != want {
@@ -106,7 +106,7 @@ func anchors(text string) (all []string) {
 	return all
 }
 
-func TestKeys_MatchTheParser(t *testing.T) {
+func TestKeys_ConfigReferenceMatchesTheParser(t *testing.T) {
 	const file, begin = "keys.md", "\n## Supported settings\n"
 	head, _, found := strings.Cut(pageNamed(t, "keys").Text(), begin)
 	if !found {

@@ -18,7 +18,7 @@ func TestMeter_DrawsOneLineAndErasesIt(t *testing.T) {
 	}
 }
 
-func TestNew_NilWithoutATerminal(t *testing.T) {
+func TestNew_ReturnsNoProgressMeterWithoutATerminal(t *testing.T) {
 	if m := New(new(strings.Builder)); m != nil {
 		t.Errorf("meter = %v, want nil", m)
 	}

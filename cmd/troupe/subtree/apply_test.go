@@ -90,7 +90,7 @@ func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
 	}
 }
 
-func TestApply_KeepsWritesMadeAfterThePlan(t *testing.T) {
+func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
 	for _, canRaise := range []bool{true, false} {
 		ctx, c := t.Context(), connect(t, server(t))
 		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"), open("/a/plain", "old")}, Options{})
@@ -183,7 +183,7 @@ func TestApply_FinishesZnodesThatAnInterruptedRunCreatesLate(t *testing.T) {
 	}
 }
 
-func TestBatch_KeepsAContainerWithItsFirstChild(t *testing.T) {
+func TestBatch_CreatesContainerZnodeAndFirstChildInOneMulti(t *testing.T) {
 	c := connect(t, server(t))
 	a := &applier{Plan: must(NewPlan(t.Context(), c, sample(), Options{}))}
 	for steps := a.writes; len(steps) > 0; {

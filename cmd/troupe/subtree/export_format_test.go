@@ -63,7 +63,7 @@ func TestExportFormat_SampleRoundTrips(t *testing.T) {
 	}
 }
 
-func TestRead_NamesTheLineOfAMistake(t *testing.T) {
+func TestRead_ErrorHasLineNumber(t *testing.T) {
 	const good = "/a:\n  acl: world:anyone:r\n"
 	for text, want := range map[string]string{
 		"":                                        "line 1: the file has no znodes",
@@ -96,7 +96,7 @@ func TestRead_NamesTheLineOfAMistake(t *testing.T) {
 	}
 }
 
-func TestRead_CountsLinesAcrossChunks(t *testing.T) {
+func TestRead_ErrorLineNumberIsCorrectInLargeFile(t *testing.T) {
 	var nodes []Node
 	for i := range 5 {
 		nodes = append(nodes, open(fmt.Sprint("/n", i), strings.Repeat("x", 1<<20)))

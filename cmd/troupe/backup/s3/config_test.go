@@ -55,7 +55,7 @@ func file(t *testing.T, content string) string {
 	return path
 }
 
-func TestCredentials_ComeFromOneSourceAndStayOutOfErrors(t *testing.T) {
+func TestCredentials_UseOneAWSProviderAndAreRedactedFromErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		env      map[string]string
 		metadata bool
