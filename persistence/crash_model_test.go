@@ -82,7 +82,7 @@ func (p *program) open(o Options) (err error) {
 		return err
 	}
 	if r.Tail == ldb.TailCorrupt {
-		return wrong("a tail that a crash has torn is taken for the damage of a failing disk")
+		return wrong("a write torn by a crash is reported as disk corruption")
 	}
 	return p.check()
 }
@@ -138,14 +138,14 @@ func (p *program) check() error {
 func (p *program) checkMeta(found *content) error {
 	a, w := p.acked, p.wanted
 	if found.committed < a.committed || found.committed > w.committed {
-		return wrong("committed %s, not from %s to %s", found.committed, a.committed, w.committed)
+		return wrong("the committed zxid is %s, want %s to %s", found.committed, a.committed, w.committed)
 	}
 	for _, c := range []content{a, w} {
 		if found.accepted == c.accepted && found.current == c.current && found.ensemble == c.ensemble && found.integrity == c.integrity {
 			return nil
 		}
 	}
-	return wrong("epochs %d, %d, ensemble %q, vouches %d, not %d, %d, %q, %d", found.accepted, found.current, found.ensemble,
+	return wrong("got epochs %d, %d, cluster id %q, integrity %d; want %d, %d, %q, %d", found.accepted, found.current, found.ensemble,
 		found.integrity, a.accepted, a.current, a.ensemble, a.integrity)
 }
 
@@ -155,11 +155,11 @@ func (p *program) checkCursor() error {
 	for len(want) > 0 && want[0].Zxid <= p.acked.low {
 		want = want[1:]
 	}
-	ends := epochEnds(want)
+	ends := disktest.EpochEnds(want)
 	if got, err := p.log.EpochEnds(p.acked.low); errors.Is(err, faultfs.ErrCrashed) {
 		return err
 	} else if err != nil || !slices.Equal(got, ends[:min(len(ends), wal.MaxEpochEnds)]) {
-		return wrong("epochs end at %v, not at %v: %v", got, ends, err)
+		return wrong("EpochEnds = %v, want %v (error %v)", got, ends, err)
 	}
 	for len(want) > 0 {
 		es, err := p.log.Read(want[0].Zxid, p.rnd.Intn(10000))
@@ -167,21 +167,11 @@ func (p *program) checkCursor() error {
 			return err // even a read can hit the simulated crash, since opening a segment may write
 		}
 		if err != nil || len(es) == 0 || len(es) > len(want) || !disktest.SameEntries(es, want[:len(es)]) {
-			return wrong("%d records read from %s: %v", len(es), want[0].Zxid, err)
+			return wrong("Read returned %d records from %s (error %v), want the same as Scan", len(es), want[0].Zxid, err)
 		}
 		want = want[len(es):]
 	}
 	return nil
-}
-
-// epochEnds returns the last zxid of each epoch, newest first, as EpochEnds does.
-func epochEnds(es []schema.Entry) (ends []wire.Zxid) {
-	for i := len(es) - 1; i >= 0; i-- {
-		if i == len(es)-1 || es[i].Zxid.Epoch() != es[i+1].Zxid.Epoch() {
-			ends = append(ends, es[i].Zxid)
-		}
-	}
-	return ends
 }
 
 func (p *program) checkRecords(found *content) error {
@@ -190,7 +180,7 @@ func (p *program) checkRecords(found *content) error {
 		return err
 	}
 	if found.low < p.acked.low || found.low > p.wanted.low {
-		return wrong("trimmed to %s, not from %s to %s", found.low, p.acked.low, p.wanted.low)
+		return wrong("the log is trimmed to %s, want %s to %s", found.low, p.acked.low, p.wanted.low)
 	}
 	for _, c := range []content{p.acked, p.wanted} {
 		from := 0
@@ -214,7 +204,7 @@ func (p *program) checkRecords(found *content) error {
 			}
 		}
 	}
-	return wrong("%d records behind %s to %s, not those to %s", len(got), found.low, p.log.LastZxid(), p.acked.last())
+	return wrong("the log has %d records after %s up to %s, want those up to %s", len(got), found.low, p.log.LastZxid(), p.acked.last())
 }
 
 func (p *program) checkTree(found *tree) error {
@@ -232,7 +222,7 @@ func (p *program) checkTree(found *tree) error {
 			return nil
 		}
 	}
-	return wrong("state of %d nodes at %s, not that at %s", len(found.nodes), found.applied, p.acked.applied)
+	return wrong("the snapshot has %d znodes at %s, want the acknowledged one at %s", len(found.nodes), found.applied, p.acked.applied)
 }
 
 // act sends one random request.

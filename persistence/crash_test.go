@@ -7,12 +7,14 @@ import (
 	"sync"
 	"testing"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/disktest"
 )
 
 var (
-	crashSeeds = flag.Int("crash.seeds", rounds(4, 8), "histories of TestCrash")
+	crashSeeds = flag.Int("crash.seeds", servertest.Rounds(4, 8), "histories of TestCrash")
 	crashSeed  = flag.Int64("crash.seed", 0, "run the one history of this seed")
 )
 
@@ -25,7 +27,7 @@ const (
 // random operations, and the sequence continues on the surviving files. After each crash, all acknowledged data must be
 // there, the operation in progress entirely or not at all, and nothing else.
 func TestCrash(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	if *crashSeed != 0 {
 		if r := crashHistory(*crashSeed, func(*faultfs.Disk, *Options) {}); r.err != nil {
@@ -61,7 +63,7 @@ func TestCrash(t *testing.T) {
 
 // This test checks the crash test itself: it must detect a disk that ignores syncs.
 func TestCrash_DetectsMissingSyncs(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	for name, spoil := range map[string]func(*faultfs.Disk, *Options){
 		"names that are not synced":   func(d *faultfs.Disk, _ *Options) { d.IgnoreSyncDir() },
@@ -77,14 +79,6 @@ func TestCrash_DetectsMissingSyncs(t *testing.T) {
 			}
 			t.Error("the missing syncs were not detected")
 		})
-	}
-}
-
-// skipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
-// harmless race: the waiting caller closes the channel on which the compaction sends its result.
-func skipUnderRace(t *testing.T) {
-	if raceDetector {
-		t.Skip("LevelDB closes a channel beside a send when a compaction fails")
 	}
 }
 

@@ -53,7 +53,7 @@ func allImported(o Options) (bool, error) {
 	case before.HasData && found == fmt.Sprint(adopted, 11, here, here, wire.Zxid(0), 6, 5, true):
 		return true, nil
 	default:
-		err = wrong("there are some data, but not all: %v, %s", before.HasData, found)
+		err = wrong("the import is partial: HasData = %v, found %s", before.HasData, found)
 	}
 	return false, err
 }

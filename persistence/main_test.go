@@ -4,17 +4,7 @@ import (
 	"os"
 	"runtime/debug"
 	"testing"
-
-	"troupe/bench/servers/servertest"
 )
-
-// rounds returns the number of repetitions for a short or a long test run.
-func rounds(short, long int) int {
-	if servertest.LongEnabled() {
-		return long
-	}
-	return short
-}
 
 // TestMain makes the garbage collector run less often. Tests open hundreds of databases, each with buffers of
 // megabytes, and have little else on the heap: the default percentage costs a tenth more CPU time.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/durable"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
@@ -121,7 +122,7 @@ func whichPair(dataDir, dataLogDir string, o Options, then func(*wal.Log) error)
 	case fmt.Sprint(received, 77, 10, "", "value 9", map[int64]string{-3: "session"}, received, received, 6, 5, "new", true, false):
 		renewed = true
 	default:
-		return false, wrong("neither the old pair nor the new one: %s", found)
+		return false, wrong("found %s, want either the old or the new snapshot and log", found)
 	}
 	if then != nil {
 		err = then(l)
@@ -244,7 +245,7 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 		func(d *faultfs.Disk) error { oldPair(t, "data", "logs", onDisk(d)); return nil },
 		func(d *faultfs.Disk) error { return replace("data", "logs", onDisk(d), chunks) },
 		func(d *faultfs.Disk, step int) {
-			for range rounds(1, 3) {
+			for range servertest.Rounds(1, 3) {
 				look(must(d.PowerLoss()), step, "power loss", nil)
 				killed := must(d.Kill())
 				var last wire.Zxid
@@ -252,10 +253,10 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 					last = max(l.LastZxid(), l.TrimmedZxid()) + 1
 					return l.Append([]schema.Entry{{Zxid: last}}, 0)
 				})
-				for range rounds(1, 3) {
+				for range servertest.Rounds(1, 3) {
 					again := look(must(killed.PowerLoss()), step, "power loss after a kill", func(l *wal.Log) error {
 						if l.LastZxid() != last {
-							return wrong("acknowledged %s, last %s", last, l.LastZxid())
+							return wrong("%s was acknowledged, but the log ends at %s", last, l.LastZxid())
 						}
 						return nil
 					})
@@ -274,12 +275,12 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 // TestReceive_IsAtomicUnderIOErrors is like TestReceive_IsAtomicUnderCrashes, with failing operations instead of
 // crashes.
 func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	chunks := chunksOf(t, 10, 200)
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta, faultfs.Remove, faultfs.Rename} {
 		failed := 0
-		for n := 1; n <= 25; n += rounds(2, 1) {
+		for n := 1; n <= 25; n += servertest.Rounds(2, 1) {
 			disk := faultfs.New(int64(n), nil)
 			o := onDisk(disk)
 			oldPair(t, "data", "logs", o)

@@ -16,7 +16,7 @@ import (
 // TestFault_CheckpointIsAtomicUnderIOErrors checks that a failed checkpoint is applied completely or not at all.
 // LevelDB removes files after the failure, and must not remove any that the next start needs.
 func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta} {
 		for n := 1; n < 16; n++ {

@@ -4,28 +4,11 @@ import (
 	"fmt"
 	"testing"
 
-	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/disktest"
 	"troupe/persistence/internal/ldb"
 	"troupe/wire"
 )
-
-// skipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
-// harmless race: the waiting caller closes the channel on which the compaction sends its result.
-func skipUnderRace(t *testing.T) {
-	if raceDetector {
-		t.Skip("LevelDB closes a channel beside a send when a compaction fails")
-	}
-}
-
-// rounds returns the number of repetitions for a short or a long test run.
-func rounds(short, long int) int {
-	if servertest.LongEnabled() {
-		return long
-	}
-	return short
-}
 
 // received is the zxid of the snapshot that these tests receive.
 var received = wire.MakeZxid(5, 7)

@@ -24,7 +24,7 @@ func mustOpenState(t *testing.T, dir string, o ldb.Options) *Snapshot {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if raceDetector {
+		if disktest.RaceDetector {
 			compacted(s)
 		}
 		s.Close()
@@ -149,18 +149,6 @@ func TestSnapshot_LoadStopsAtCallbackError(t *testing.T) {
 	}
 }
 
-// settles polls the size on disk until it is at most limit.
-func settles(t *testing.T, what string, size func() int64, limit int64) {
-	t.Helper()
-	deadline := time.Now().Add(30 * time.Second)
-	for size() > limit {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %d bytes on disk, want at most %d", what, size(), limit)
-		}
-		time.Sleep(time.Millisecond)
-	}
-}
-
 func overwrite(t *testing.T, s *Snapshot, rnd *rand.Rand, many, perCheckpoint int) {
 	t.Helper()
 	for i := 0; i < many; i += perCheckpoint {
@@ -179,7 +167,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: writeBuffer / 4}
 	many := 5000
-	if raceDetector || !servertest.LongEnabled() { // use fewer znodes under the race detector and in short test runs
+	if disktest.RaceDetector || !servertest.LongEnabled() { // use fewer znodes under the race detector and in short test runs
 		many /= 5
 		o.WriteBuffer /= 4
 	}
@@ -196,8 +184,8 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	if peak > 4*live {
 		t.Errorf("%d bytes on disk for %d live bytes, want at most 4 times as many", peak, live)
 	}
-	settles(t, "overwritten", s.Size, 2*live)
-	if raceDetector {
+	disktest.AwaitSize(t, "overwritten", s.Size, 2*live)
+	if disktest.RaceDetector {
 		compacted(s)
 	}
 	s.Close()
@@ -217,7 +205,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 		left := live - int64((i+many/4)*(1024+15))
 		mustCommit(t, s, &Checkpoint{Zxid: s.zxid + 1, LiveBytes: left, Nodes: disktest.Znodes(list...)})
 	}
-	settles(t, "deleted", s.Size, live*3/4)
+	disktest.AwaitSize(t, "deleted", s.Size, live*3/4)
 }
 
 func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb/util"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/disktest"
 	"troupe/persistence/internal/ldb"
@@ -20,7 +21,7 @@ import (
 // while they are compacted.
 func TestSnapshot_LoadMatchesLevelDBIterator(t *testing.T) {
 	t.Parallel()
-	for seed := range int64(rounds(1, 3)) {
+	for seed := range int64(servertest.Rounds(1, 3)) {
 		rng := rand.New(rand.NewSource(seed))
 		o := ldb.Options{Open: faultfs.New(seed, nil).Open, WriteBuffer: 4 << 10}
 		s := mustOpenState(t, "state", o)

@@ -245,7 +245,7 @@ func TestDamage_CorruptTableIsDetectedOnRead(t *testing.T) {
 // TestDamage_CorruptionFoundByCompactionStopsWrites damages a table that a start does not read, and that a compaction
 // reads later.
 func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	dir := t.TempDir()
 	var l *Log
 	for e := range wire.Epoch(4) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"
@@ -79,7 +80,7 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 // TestFault_FailedWriteStopsConcurrentWriters checks that the first failure stops all writers. LevelDB by itself would
 // accept a write after another writer's failed one, acknowledge it, and lose it.
 func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	for seed := range int64(50) {
 		disk := faultfs.New(seed, nil)
@@ -132,7 +133,7 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 // TestFault_NoIOErrorLosesAcknowledgedRecords fails each disk operation in turn, including background ones, and then
 // cuts the power. No acknowledged record may be lost.
 func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 200, 200)
 	anyOperation(t, ldb.Options{WriteBuffer: 4 << 10}, all, func(disk *faultfs.Disk, acked int) {
@@ -147,7 +148,7 @@ func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 // TestFault_LogReopensAfterAnyIOError checks that the log can be reopened and written after any disk operation has
 // failed.
 func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	t.Parallel()
 	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 200)
 	anyOperation(t, ldb.Options{WriteBuffer: disktest.SmallBuffer, SegmentBytes: 2 << 10}, all, func(disk *faultfs.Disk, acked int) {
@@ -169,7 +170,7 @@ func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(disk *faultfs.Disk, acked int)) {
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta, faultfs.Remove} {
 		stopped := 0
-		for n := 1; n < 40; n += rounds(3, 1) {
+		for n := 1; n < 40; n += servertest.Rounds(3, 1) {
 			disk := faultfs.New(int64(n), nil)
 			disk.FailNth(op, n, syscall.EIO)
 			o.Open, o.Files = disk.Open, disk
@@ -199,7 +200,7 @@ func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(dis
 }
 
 func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
-	skipUnderRace(t)
+	disktest.SkipUnderRace(t)
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: 16 << 10}
 	l, _ := mustOpenLog(t, "log", o)
@@ -287,7 +288,7 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 	const keep, step, size = 2000, 2000, 1024
 	const retained = (keep + step) * size
 	peak := int64(0)
-	last := wire.Zxid(rounds(15000, 60000))
+	last := wire.Zxid(servertest.Rounds(15000, 60000))
 	for z := wire.Zxid(1); z < last; {
 		for range step / 50 {
 			es := disktest.RandomEntries(rnd, z, 50, size)
@@ -304,9 +305,9 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 	if peak > 3*retained {
 		t.Errorf("%d bytes on disk for %d bytes of retained records, want at most 3 times as many", peak, retained)
 	}
-	settles(t, "trimmed", l.Size, 2*keep*size)
+	disktest.AwaitSize(t, "trimmed", l.Size, 2*keep*size)
 	if err := l.Trim(1 << 40); err != nil {
 		t.Fatal(err)
 	}
-	settles(t, "emptied", l.Size, 300<<10)
+	disktest.AwaitSize(t, "emptied", l.Size, 300<<10)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"
@@ -25,7 +26,7 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	l, _ := mustOpenLog(t, "log", o)
 	all := disktest.RandomEntries(rnd, 1, 1200, 1000) // enough records to fill the log's first database, so that later ones go to a segment
 	disktest.MustAppend(t, l, all, 0)
-	starts := rounds(18, 60)
+	starts := servertest.Rounds(18, 60)
 	for i := range starts {
 		more := disktest.RandomEntries(rnd, wire.MakeZxid(wire.Epoch(i*6/starts), uint32(len(all)+1)), 1+rnd.Intn(40), rnd.Intn(900))
 		disktest.MustAppend(t, l, more, all[len(all)-1].Zxid)

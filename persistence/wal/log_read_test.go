@@ -3,12 +3,14 @@ package wal
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math"
 	"math/rand"
 	"slices"
 	"strings"
 	"testing"
 
+	"troupe/bench/servers/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"
@@ -107,14 +109,14 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 				}
 				return int(min(e.Zxid-z, 1))
 			})
-			want := epochEnds(left[i:])
+			want := disktest.EpochEnds(left[i:])
 			want = want[:min(len(want), MaxEpochEnds)]
 			if got, err := l.EpochEnds(above); err != nil || !slices.Equal(got, want) {
 				t.Fatalf("epoch ends above %s = %v, want %v; error: %v", above, got, want, err)
 			}
 		}
 		check(0, all)
-		for range rounds(10, 50) {
+		for range servertest.Rounds(10, 50) {
 			check(all[rnd.Intn(len(all))].Zxid-wire.Zxid(rnd.Intn(2)), all)
 		}
 		check(l.LastZxid(), all)
@@ -180,7 +182,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 		es, err := l.Read(at, 2000)
 		for i, e := range es {
 			if !bytes.HasPrefix(e.Data, encodeZxid(e.Zxid)) || i > 0 && e.Zxid != es[i-1].Zxid+1 {
-				return wrong("record %s", e.Zxid)
+				return fmt.Errorf("record %s differs from what was appended", e.Zxid)
 			}
 		}
 		if at = l.CommittedZxid() + 1; len(es) > 0 {

@@ -64,7 +64,7 @@ func TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments(t *testing.T)
 	check := func(opened bool) { // the argument says whether EpochEnds should have had to open full segments
 		t.Helper()
 		got, err := l.EpochEnds(0)
-		if want := epochEnds(all); err != nil || !slices.Equal(got, want) {
+		if want := disktest.EpochEnds(all); err != nil || !slices.Equal(got, want) {
 			t.Fatalf("epoch ends = %v, want %v; error: %v", got, want, err)
 		}
 		full := l.segments.list[1 : len(l.segments.list)-1]
@@ -140,8 +140,8 @@ func TestSegments_StaleReaderDoesNotCacheEpochBoundaries(t *testing.T) {
 		t.Fatalf("end of the newest segment = %v, %v; want it to be known", newest.end, err)
 	}
 	v.release()
-	if got, err := l.EpochEnds(0); err != nil || !slices.Equal(got, epochEnds(all)) {
-		t.Fatalf("%v, want %v: %v", got, epochEnds(all), err)
+	if got, err := l.EpochEnds(0); err != nil || !slices.Equal(got, disktest.EpochEnds(all)) {
+		t.Fatalf("%v, want %v: %v", got, disktest.EpochEnds(all), err)
 	}
 }
 

@@ -65,6 +65,14 @@ func build(ctx context.Context, dir, tags string) (string, error) {
 // effective variants.
 func LongEnabled() bool { return os.Getenv("TROUPE_LONG") != "" }
 
+// Rounds returns how often a test repeats its work: the second number with TROUPE_LONG=1, and otherwise the first.
+func Rounds(short, long int) int {
+	if LongEnabled() {
+		return long
+	}
+	return short
+}
+
 // SkipUnlessLong skips a test unless TROUPE_LONG is set. It is for CPU-heavy tests whose subject is also covered by cheaper ones.
 func SkipUnlessLong(t testing.TB) {
 	t.Helper()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/ldb"
@@ -187,4 +188,34 @@ func Znodes(list ...Node) iter.Seq2[string, []byte] {
 			}
 		}
 	}
+}
+
+// SkipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
+// harmless race: the waiting caller closes the channel on which the compaction sends its result.
+func SkipUnderRace(t *testing.T) {
+	if RaceDetector {
+		t.Skip("LevelDB closes a channel during a send when a compaction fails")
+	}
+}
+
+// AwaitSize polls a database's size on disk until it is at most limit. The test fails if that takes too long.
+func AwaitSize(t *testing.T, what string, size func() int64, limit int64) {
+	t.Helper()
+	deadline := time.Now().Add(30 * time.Second)
+	for size() > limit {
+		if time.Now().After(deadline) {
+			t.Fatalf("%s: %d bytes on disk, want at most %d", what, size(), limit)
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// EpochEnds returns the last zxid of each epoch among the entries, newest first, as wal.Log.EpochEnds must.
+func EpochEnds(es []schema.Entry) (ends []wire.Zxid) {
+	for i := len(es) - 1; i >= 0; i-- {
+		if i == len(es)-1 || es[i].Zxid.Epoch() != es[i+1].Zxid.Epoch() {
+			ends = append(ends, es[i].Zxid)
+		}
+	}
+	return ends
 }
