@@ -48,7 +48,8 @@ func openClientPorts(cfg *config.Config, log zerolog.Logger) (d clientPorts, err
 }
 
 func listenAt(b config.Binding, keepAlive bool, log zerolog.Logger) (net.Listener, int, error) {
-	// Go's default would take four system calls per connection, for a keepalive that the gateway then turns off.
+	// Disable Go's default TCP keepalive unless it is configured, since enabling it costs four system calls per
+	// connection.
 	var lc net.ListenConfig
 	if !keepAlive {
 		lc.KeepAlive = -1

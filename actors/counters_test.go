@@ -43,7 +43,7 @@ func TestCounters_MatchZooKeeper(t *testing.T) {
 	r.ask(1, &wire.GetData{Path: "/"}, wire.OK)
 	has("cons", `\[1\]\(queued=0,recved=2,sent=2,sid=0x[0-9a-f]+,lop=GETD,`)
 	has("stat", `\[0\]\(queued=0,recved=1,sent=0\)`)
-	has("stat", `Received: 6\nSent: 5\n`) // two packets from the client, and four four-letter words, the last still unanswered
+	has("stat", `Received: 6\nSent: 5\n`) // received: 2 from the client and 4 four-letter words; the last word is not answered yet
 	has("mntr", `zk_packets_received\t7\nzk_packets_sent\t6\n`)
 	r.ask(2, rawCreate("/abcdef", []byte("12345")), wire.OK)
 	r.ask(3, &wire.GetData{Path: "/abcdef", Watch: true}, wire.OK)
@@ -80,9 +80,9 @@ func TestCounters_EachRejectionHasAMetric(t *testing.T) {
 	}
 }
 
-// TestCounters_AuthFailureDelayIsNotLatency checks that the deliberate delay after a failed authentication is not
+// TestCounters_LatencyExcludesAuthFailureDelay checks that the deliberate delay after a failed authentication is not
 // counted as request latency.
-func TestCounters_AuthFailureDelayIsNotLatency(t *testing.T) {
+func TestCounters_LatencyExcludesAuthFailureDelay(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Secure.Login = config.Login{Users: map[string]sasl.Password{"jo": "pw"}, AllowFailed: true}
 	s, registry, _ := startLogged(t, cfg)
@@ -93,6 +93,6 @@ func TestCounters_AuthFailureDelayIsNotLatency(t *testing.T) {
 	r.ask(2, &wire.Sasl{Token: []byte("username=eve")}, wire.OK)
 	waited, most := time.Since(begin), registry.Latency.Stats().Max
 	if waited < 200*time.Millisecond || most > max(earlier, waited-time.Second/2) {
-		t.Errorf("the client has waited for %v, and the longest latency is %v", waited, most)
+		t.Errorf("the client waited %v and the maximum latency is %v, want a delay of at least 200ms that the latency excludes", waited, most)
 	}
 }

@@ -118,7 +118,7 @@ func TestDisconnect_NormalCloseIsNotLogged(t *testing.T) {
 		}
 		clients = append(clients, r.LocalAddr().String())
 	}
-	wait.Until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
+	wait.Until(t, "all connections are closed", func() bool { return len(registry.Connections()) == 0 })
 	r := dialRaw(t, s)
 	r.handshake()
 	s.Stop() // a graceful shutdown

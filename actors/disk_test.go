@@ -86,11 +86,11 @@ func TestDisk_FailedFsyncRestartsTheReplica(t *testing.T) {
 				for _, c := range conns {
 					again := dial(t, s, client.Options{Session: c.SessionID(), Password: c.Password(), LastZxidSeen: c.LastZxid()})
 					if again.SessionID() != c.SessionID() {
-						t.Errorf("session %v came back as %v", c.SessionID(), again.SessionID())
+						t.Errorf("session %v was resumed as %v, want the same id", c.SessionID(), again.SessionID())
 					}
 				}
 				if n := registry.ReplicaStarts.Load(); n != int64(round+2) {
-					t.Errorf("%d incarnations after %d failures", n, round+1)
+					t.Errorf("the replica started %d times after %d failures, want one restart per failure", n, round+1)
 				}
 			}
 			a.check(t, s)
@@ -98,14 +98,14 @@ func TestDisk_FailedFsyncRestartsTheReplica(t *testing.T) {
 	}
 }
 
-// TestDisk_PersistentFailureStopsTheServer also checks the reported error.
+// TestDisk_PersistentFailureStopsTheServer also checks that the server reports the disk error as the cause.
 func TestDisk_PersistentFailureStopsTheServer(t *testing.T) {
 	disk, options := faultyDisk(2)
 	cfg := testConfig(t)
 	s, _ := startWith(t, cfg, options)
 	a := &acknowledged{nodes: map[string]string{}}
 	ended, _ := a.startWriters(t, s, 2, "w")
-	wait.Until(t, "something is acknowledged", func() bool {
+	wait.Until(t, "a write is acknowledged", func() bool {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		return len(a.nodes) > 10
@@ -151,7 +151,7 @@ func TestDisk_NoSpaceStopsTheServerAndLosesNoWrite(t *testing.T) {
 		wantStopped(t, s, persistence.ErrFull)
 		ended.Wait()
 		if s.Err() != nil && !strings.Contains(s.Err().Error(), "space") {
-			t.Errorf("the operator is told: %v", s.Err())
+			t.Errorf("server error = %v, want it to mention disk space", s.Err())
 		}
 		disk.SetQuota(-1)
 		again, _ := startWith(t, cfg, options)
@@ -208,7 +208,7 @@ func TestDisk_GroupCommitSharesSlowFsyncs(t *testing.T) {
 	}
 	wg.Wait()
 	if n := disk.OpCount() - before; n < each || n > clients*each {
-		t.Errorf("%d requests took %d writes and syncs of the disk", clients*each, n)
+		t.Errorf("%d requests took %d disk writes and fsyncs, want %d to %d", clients*each, n, each, clients*each)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestRestart_KeepsZnodesACLsSessionsAndQuotas(t *testing.T) {
 	for round := range 6 {
 		s, registry := startWith(t, cfg, options)
 		if now := treeStats(t, s); round > 0 && now != before {
-			t.Fatalf("round %d begins with %s, the one before ended with %s", round, now, before)
+			t.Fatalf("after restart %d, tree statistics = %s, want %s as before", round, now, before)
 		}
 		c := dial(t, s, client.Options{Session: session, Password: password})
 		session, password = c.SessionID(), c.Password()
@@ -238,12 +238,12 @@ func TestRestart_KeepsZnodesACLsSessionsAndQuotas(t *testing.T) {
 		c.Abandon()
 		s.Stop()
 		if err := s.Err(); err != nil || registry.ReplicaStarts.Load() != 1 {
-			t.Fatalf("round %d ended with %v", round, err)
+			t.Fatalf("run %d ended with error %v, want a clean stop without a replica restart", round, err)
 		}
 	}
 }
 
-// roundOf returns writes of every kind.
+// roundOf returns one write of every kind, for the nth run of the restart test.
 func roundOf(n int) []wire.Request {
 	at := func(name string) string { return fmt.Sprintf("/%s-%d", name, n) }
 	make := func(kind wire.OpCode, name string, mode wire.CreateMode) *wire.Create {

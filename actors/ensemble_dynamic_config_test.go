@@ -37,7 +37,7 @@ func TestEnsemble_EachConfigVersionGetsADynamicConfigFile(t *testing.T) {
 	servers, version, _ := strings.Cut(list, "\nversion=")
 	has := func(id int) {
 		t.Helper()
-		wait.Until(t, "the new list has a file", func() bool {
+		wait.Until(t, "the new membership has a dynamic configuration file", func() bool {
 			got, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("%d.dynamic.%s", id, version)))
 			named, errNamed := os.ReadFile(filepath.Join(dir, fmt.Sprintf("%d.list", id)))
 			return err == nil && errNamed == nil && string(got) == servers && string(named) == servers
@@ -52,6 +52,6 @@ func TestEnsemble_EachConfigVersionGetsADynamicConfigFile(t *testing.T) {
 	e.start(0)
 	has(1)
 	if left, err := os.ReadFile(filepath.Join(dir, "3.list")); err != nil || !strings.Contains(string(left), "server.3=") {
-		t.Errorf("the server that has left: %s %v", left, err)
+		t.Errorf("the removed server's dynamic configuration = %s, %v; want it to keep its own line", left, err)
 	}
 }

@@ -126,6 +126,6 @@ func TestEnsemble_WipedServerDoesNotCountForQuorum(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := d.Exists(ctx, "/only-on-two", false); err != nil {
-		t.Fatalf("acknowledged and lost: %v", err)
+		t.Fatalf("an acknowledged write was lost: %v", err)
 	}
 }

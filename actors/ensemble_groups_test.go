@@ -24,7 +24,7 @@ func TestEnsemble_HierarchicalQuorumObeysGroupsAndWeights(t *testing.T) {
 	})
 	e.startAll()
 	if l := e.leader(); l == 4 {
-		t.Fatal("a server of weight 0 leads")
+		t.Fatal("a server of weight 0 became the leader")
 	}
 	for _, i := range []int{1, 2, 4} {
 		e.stop(i)
@@ -32,14 +32,14 @@ func TestEnsemble_HierarchicalQuorumObeysGroupsAndWeights(t *testing.T) {
 	e.leader()
 	ctx, c := wait.Context(t), e.dial(0)
 	if _, err := c.Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {
-		t.Fatalf("two servers are a quorum: %v", err)
+		t.Fatalf("create failed although the two running servers form a quorum: %v", err)
 	}
 	e.stop(3)
 	e.start(1, 2, 4) // four of five servers run, but only one of the two groups has a quorum
 	soon, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if _, err := c.Create(soon, "/b", nil, wire.OpenACL, wire.ModePersistent); err == nil {
-		t.Error("one group of two decides")
+		t.Error("a write was committed with a quorum in only one of the two groups")
 	}
 }
 
@@ -65,19 +65,19 @@ func TestEnsemble_ChangingQuorumGroupsRequiresTheOldQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(0, "/first") // a server that stops with an empty log would count as having lost its data
+	write(0, "/first") // write first, because a server that restarts with an empty log counts as having lost its data
 	renew(0)
-	wait.Until(t, "the first server says what it lacks", func() bool {
+	wait.Until(t, "the first server reports why it has no quorum", func() bool {
 		return strings.Contains(e.roles[0].UnavailableReason().Text, "the reachable voters are not a quorum of the previous configuration")
 	})
-	wait.Until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "the other servers serve clients", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	write(1, "/by-the-others")
 	renew(1)
-	wait.Until(t, "two with the new files serve", func() bool { return e.mode(0) != "" && e.mode(1) != "" })
+	wait.Until(t, "the two servers with the new configuration serve clients", func() bool { return e.mode(0) != "" && e.mode(1) != "" })
 	if _, _, err := e.dial(0).Get(ctx, "/by-the-others", false); err != nil {
 		t.Error(err)
 	}
-	wait.Until(t, "the one with the old file does not serve", func() bool { return e.mode(2) == "" })
+	wait.Until(t, "the server with the old configuration stops serving", func() bool { return e.mode(2) == "" })
 	renew(2)
 	e.leader()
 	e.stop(1)

@@ -42,12 +42,12 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 		wait.Until(t, "another server refuses the local session", func() bool { // retry, because the server may not accept clients yet
 			_, err := client.Dial(ctx, elsewhere)
 			if err == nil {
-				t.Fatal("another server accepts a local session")
+				t.Fatal("another server accepted the local session, want it refused")
 			}
 			return errors.Is(err, client.ErrSessionExpired)
 		})
 		if _, err := c.Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistentSequential); err != nil {
-			t.Fatalf("a write: %v", err)
+			t.Fatalf("create in a local session: %v", err)
 		}
 		want, local := wire.EphemeralOnLocal, int64(1)
 		if e.configs[i].UpgradeSessions {
@@ -91,19 +91,19 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 		t.Helper()
 		d := dial(t, e.servers[i], client.Options{Session: c.SessionID(), Password: c.Password(), ReadOnly: readOnly, SessionTimeout: shortTimeout})
 		if d.SessionID() != c.SessionID() || d.ReadOnly() != readOnly {
-			t.Fatalf("session %v became %v, read-only %v", c.SessionID(), d.SessionID(), d.ReadOnly())
+			t.Fatalf("session %v was resumed as %v with read-only = %v, want the same id and %v", c.SessionID(), d.SessionID(), d.ReadOnly(), readOnly)
 		}
 		return d
 	}
 	unknownSession := client.Options{Servers: []string{e.servers[i].Addr().String()}, ReadOnly: true, Session: reader.SessionID(), Password: make([]byte, wire.PasswordSize)}
 	reader = again(reader, true) // reconnects until the server accepts clients
 	if _, err := client.Dial(ctx, unknownSession); !errors.Is(err, client.ErrSessionExpired) {
-		t.Errorf("without its password, the session is given: %v", err)
+		t.Errorf("resuming without the session's password: %v, want ErrSessionExpired", err)
 	}
 	again(silent, true).Abandon()
-	wait.Until(t, "the silent client's session is over", func() bool { return local() == 2 })
+	wait.Until(t, "the silent client's session has expired", func() bool { return local() == 2 })
 	if data, _, err := reader.Get(ctx, "/a", false); err != nil || string(data) != "x" {
-		t.Errorf("the session that pings reads %q: %v", data, err)
+		t.Errorf("Get in the live session = %q, %v; want \"x\"", data, err)
 	}
 	if _, err := reader.Set(ctx, "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
 		t.Errorf("write on a read-only server = %v, want NotReadOnly", err)
@@ -113,7 +113,7 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 	e.leader()
 	for _, c := range []*client.Conn{reader, writer} {
 		if _, err := again(c, false).Set(ctx, "/a", []byte("y"), client.AnyVersion); err != nil {
-			t.Errorf("a write when there is a leader: %v", err)
+			t.Errorf("write after a leader was elected: %v", err)
 		}
 	}
 }

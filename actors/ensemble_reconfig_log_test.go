@@ -43,7 +43,7 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 	e.start(0, 1, 2)
 	e.leader()
 	if data, _, err := e.dial(0).Get(wait.Context(t), "/zookeeper/config", false); err != nil || string(data) != lists.NewMembership+"version=900000001" {
-		t.Errorf("the list is %q, %v", data, err)
+		t.Errorf("/zookeeper/config = %q, %v; want the new membership with version 900000001", data, err)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestEnsemble_WritingConfigZnodeDoesNotReconfigure(t *testing.T) {
 	if err := write(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil { // a further write records in the WALs that the previous one is committed
+	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil { // this extra write persists the commit of the previous one in the WALs
 		t.Fatal(err)
 	}
 	for i := range e.servers {
@@ -68,7 +68,7 @@ func TestEnsemble_WritingConfigZnodeDoesNotReconfigure(t *testing.T) {
 	e.leader()
 	e.reconfig(ctx, &wire.Reconfig{Joining: e.joining(3), ConfigID: -1})
 	if err := write(); !errors.Is(err, wire.BadArguments) {
-		t.Errorf("the list is overwritten: %v", err)
+		t.Errorf("writing /zookeeper/config after a reconfig: %v, want BadArguments", err)
 	}
 }
 
@@ -94,9 +94,9 @@ func withWipedSeed(t *testing.T) *ensemble {
 	return e
 }
 
-// TestEnsemble_WipedFirstServerRejoinsTheEnsemble checks that server 1, restarted with an empty disk, joins the
-// existing ensemble instead of running standalone, even if a client has connected to it.
-func TestEnsemble_WipedFirstServerRejoinsTheEnsemble(t *testing.T) {
+// TestEnsemble_WipedSeedServerRejoinsInsteadOfRunningStandalone checks that server 1, restarted with an empty disk,
+// joins the existing ensemble instead of running standalone, even if a client has connected to it.
+func TestEnsemble_WipedSeedServerRejoinsInsteadOfRunningStandalone(t *testing.T) {
 	t.Parallel()
 	e, ctx := withWipedSeed(t), wait.Context(t)
 	e.start(0)
@@ -105,16 +105,16 @@ func TestEnsemble_WipedFirstServerRejoinsTheEnsemble(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.start(1, 2)
-	wait.Until(t, "a leader and a follower with data", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "the two servers with data have a leader", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	if data, _, err := e.dial(1).Get(ctx, "/zookeeper/config", false); err != nil || strings.Count(string(data), "participant") != 3 {
-		t.Errorf("the list is %q, %v", data, err)
+		t.Errorf("/zookeeper/config = %q, %v; want three participants", data, err)
 	}
-	wait.Until(t, "the first does not serve an empty tree", func() bool { return e.mode(0) == "" })
+	wait.Until(t, "the wiped server no longer serves an empty tree", func() bool { return e.mode(0) == "" })
 }
 
-// TestEnsemble_WipedFirstServerWithNewWritesIsFenced checks that server 1 is fenced once the others serve again, and that all
-// report the split brain.
-func TestEnsemble_WipedFirstServerWithNewWritesIsFenced(t *testing.T) {
+// TestEnsemble_WipedServerThatTookWritesAloneIsFenced checks that server 1 is fenced once the others serve again, and
+// that all report the split brain.
+func TestEnsemble_WipedServerThatTookWritesAloneIsFenced(t *testing.T) {
 	e, ctx := withWipedSeed(t), wait.Context(t)
 	var log [3]logtest.Buffer
 	for i := range log {
@@ -127,9 +127,9 @@ func TestEnsemble_WipedFirstServerWithNewWritesIsFenced(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.start(1, 2)
-	wait.Until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "the other servers serve clients", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	for i := range log {
-		wait.Until(t, "the log says what is wrong", func() bool { return log[i].Contains(`"code":"split_brain"`) })
+		wait.Until(t, "the log reports the split brain", func() bool { return log[i].Contains(`"code":"split_brain"`) })
 	}
 	wait.Until(t, "the first server is fenced", func() bool { return e.mode(0) == "" })
 	if _, err := e.dial(1).Create(ctx, "/new", nil, wire.OpenACL, wire.ModePersistent); err != nil {
@@ -149,6 +149,6 @@ func TestEnsemble_MemberDataIsRefusedInAStandaloneConfig(t *testing.T) {
 	e.start(0)
 	<-e.servers[0].Done()
 	if err := e.servers[0].Err(); err == nil || !strings.Contains(err.Error(), "server.4=") {
-		t.Errorf("it ends with %v", err)
+		t.Errorf("server error = %v, want one that lists server.4", err)
 	}
 }

@@ -59,13 +59,13 @@ func (e *ensemble) reconfig(ctx context.Context, q *wire.Reconfig) (list string)
 func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 	e, ctx := withSpareServer(t), wait.Context(t)
 	if list, _, err := e.dial(0).Get(ctx, "/zookeeper/config", false); err != nil || !strings.HasSuffix(string(list), "\nversion=100000000") {
-		t.Errorf("before the first change: %q, %v", list, err)
+		t.Errorf("initial /zookeeper/config = %q, %v; want version 100000000", list, err)
 	}
 	if list := e.reconfig(ctx, &wire.Reconfig{Joining: e.joining(3), ConfigID: 1 << 32}); strings.Count(list, "participant") != 4 {
-		t.Fatalf("the new list is %q", list)
+		t.Fatalf("membership = %q, want four participants", list)
 	}
 	for i := range 4 {
-		wait.Until(t, "operators see the new list", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).ActiveConfig().Voters()) == 4 })
+		wait.Until(t, "the metrics show the new membership", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).ActiveConfig().Voters()) == 4 })
 	}
 	c := e.dial(3)
 	if _, err := c.Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {
@@ -73,11 +73,11 @@ func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 	}
 	leader := e.leader()
 	if list := e.reconfig(ctx, &wire.Reconfig{Leaving: fmt.Sprint(leader + 1), ConfigID: -1}); strings.Contains(list, fmt.Sprintf("server.%d=", leader+1)) {
-		t.Fatalf("the new list is %q", list)
+		t.Fatalf("membership = %q, want the leader removed", list)
 	}
 	e.stop(leader)
 	if next := e.leader(); next == leader {
-		t.Fatal("a server without a vote leads")
+		t.Fatal("the removed server is still the leader")
 	}
 	rest := slices.DeleteFunc([]int{0, 1, 2, 3}, func(i int) bool { return i == leader })
 	for _, i := range rest {
@@ -86,7 +86,7 @@ func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 	e.start(rest[:2]...) // start two of the three remaining members
 	d := e.dial(e.leader())
 	if _, err := d.Exists(ctx, "/a", false); err != nil {
-		t.Fatalf("what was written is lost: %v", err)
+		t.Fatalf("a write from before the restart was lost: %v", err)
 	}
 }
 
@@ -122,8 +122,8 @@ func TestEnsemble_ReconfigNeedsWritePermission(t *testing.T) {
 	}
 }
 
-// TestEnsemble_ReconfigWorksWithoutANeverStartedMember starts and restarts only two of three configured servers.
-func TestEnsemble_ReconfigWorksWithoutANeverStartedMember(t *testing.T) {
+// TestEnsemble_ReconfigRemovesAMemberThatNeverStarted starts and restarts only two of three configured servers.
+func TestEnsemble_ReconfigRemovesAMemberThatNeverStarted(t *testing.T) {
 	t.Parallel()
 	e, ctx := newEnsemble(t, 3, func(c *config.Config) {
 		reconfigurable(c)
@@ -137,6 +137,6 @@ func TestEnsemble_ReconfigWorksWithoutANeverStartedMember(t *testing.T) {
 	e.stop(1)
 	e.start(0, 1)
 	if list := e.reconfig(ctx, &wire.Reconfig{Leaving: "3", ConfigID: -1}); strings.Count(list, "participant") != 2 {
-		t.Errorf("the new list is %q", list)
+		t.Errorf("membership = %q, want two participants", list)
 	}
 }

@@ -26,16 +26,16 @@ func (e *ensemble) restore(i int, at wire.Zxid) {
 	}
 }
 
-// TestEnsemble_FirstLeaderAfterRestoreRejoins covers the first leader after a restore, which assigns a cluster id and
-// fails before the other servers have stored it. The others then choose a different id, and the former leader must
-// still be able to join them.
-func TestEnsemble_FirstLeaderAfterRestoreRejoins(t *testing.T) {
+// TestEnsemble_LeaderThatFailsRightAfterARestoreCanRejoin covers the first leader after a restore, which assigns a
+// cluster id and fails before the other servers have stored it. The others then choose a different id, and the former
+// leader must still be able to join them.
+func TestEnsemble_LeaderThatFailsRightAfterARestoreCanRejoin(t *testing.T) {
 	e := newEnsemble(t, 3)
 	for i := range e.configs {
 		e.restore(i, wire.MakeZxid(1, 5))
 	}
 	e.start(1, 2)
-	wait.Until(t, "the first leader", func() bool { return e.mode(2) == "leader" || e.mode(1) == "leader" })
+	wait.Until(t, "a first leader is elected", func() bool { return e.mode(2) == "leader" || e.mode(1) == "leader" })
 	first := 2
 	if e.mode(1) == "leader" {
 		first = 1
@@ -63,7 +63,7 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 	if _, err := c.Create(wait.Context(t), "/e", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
 		t.Fatal(err)
 	}
-	wait.Until(t, "the end of the session that came with the backup", func() bool {
+	wait.Until(t, "the session from the backup has ended", func() bool {
 		_, err := c.Exists(wait.Context(t), "/e", false)
 		return err == nil && c.LastZxid().Counter() == 3
 	})
@@ -71,9 +71,9 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 	e.stop(0)
 	e.stop(1)
 	e.start(1, 2)
-	wait.Until(t, "a leader", func() bool { return e.mode(1) == "leader" || e.mode(2) == "leader" })
+	wait.Until(t, "a leader is elected", func() bool { return e.mode(1) == "leader" || e.mode(2) == "leader" })
 	if e.mode(2) == "leader" {
-		t.Error("the restored server leads")
+		t.Error("the restored server became the leader, want another server")
 	}
 	e.start(0)
 	e.leader()
@@ -82,7 +82,7 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := d.Exists(wait.Context(t), "/e", false); err != nil {
-		t.Errorf("what a client's session holds: %v", err)
+		t.Errorf("the ephemeral of a live session is gone: %v", err)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestEnsemble_SessionMovesToAnotherServer(t *testing.T) {
 	for _, next := range []int{(l + 2) % 3, l, (l + 1) % 3} {
 		c := dial(t, e.servers[next], client.Options{Session: old.SessionID(), Password: old.Password()})
 		if c.SessionID() != old.SessionID() {
-			t.Fatalf("server %d made session %v of %v", next+1, c.SessionID(), old.SessionID())
+			t.Fatalf("server %d returned session %v, want %v", next+1, c.SessionID(), old.SessionID())
 		}
 		select {
 		case <-old.Done():
@@ -97,7 +97,7 @@ func TestEnsemble_DeadSessionsExpireAndLiveOnesDoNot(t *testing.T) {
 		if i != l {
 			for _, name := range []string{"live", "long"} {
 				if _, err := c.Exists(ctx, fmt.Sprintf("/%s%d", name, i), false); err != nil {
-					t.Errorf("the session %s of server %d: %v", name, i+1, err)
+					t.Errorf("the ephemeral of the %q session on server %d is gone: %v", name, i+1, err)
 				}
 			}
 		}
@@ -122,14 +122,14 @@ func TestEnsemble_ReadAfterSyncIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, s, err := r.Get(ctx, "/v", false); err != nil || s.Version != i+1 {
-			t.Fatalf("version %d after a sync, %d was acknowledged: %v", s.Version, i+1, err)
+			t.Fatalf("version after sync = %d, want the acknowledged %d (error: %v)", s.Version, i+1, err)
 		}
 	}
 }
 
-// TestEnsemble_RefusedLargeWriteIsNotLogged checks the local pre-check of large writes, and that replies stay in
-// request order.
-func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
+// TestEnsemble_FailingLargeWriteIsNotWrittenToTheWAL checks the local pre-check of large writes, and that replies stay
+// in request order.
+func TestEnsemble_FailingLargeWriteIsNotWrittenToTheWAL(t *testing.T) {
 	e := newEnsemble(t, 3)
 	e.startAll()
 	l := e.leader()
@@ -141,7 +141,7 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 			rawCreate(name+"/child", large), // fails, because the parent does not exist yet
 			rawCreate(name, nil),
 			&wire.SetData{Path: name, Data: large, Version: 7},
-			rawCreate(name+"/child", large), // comes after the failures, because a success ends the dry runs
+			rawCreate(name+"/child", large), // placed after the failing writes, because large writes get no dry run once one has succeeded
 			&wire.SetData{Path: name + "/child", Data: []byte("x"), Version: 0},
 			&wire.Exists{Path: name + "/child"},
 		} {
@@ -158,7 +158,7 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 				begun = h.Zxid
 			}
 			if h.Xid != wire.Xid(i+1) || h.Err != want.err || h.Zxid != begun+want.zxid {
-				t.Errorf("%s: answer %d is %+v, behind %v", name, i+1, h, begun)
+				t.Errorf("%s: reply %d = %+v, want error %v and zxid %v", name, i+1, h, want.err, begun+want.zxid)
 			}
 		}
 	}
@@ -177,7 +177,7 @@ func TestEnsemble_CloseSessionAppliesAfterClientDisconnects(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, ctx := e.dial(follower), wait.Context(t)
-	wait.Until(t, "the end of its session", func() bool {
+	wait.Until(t, "the client's session is closed", func() bool {
 		_, err := c.Exists(ctx, "/mine", false)
 		return errors.Is(err, wire.NoNode)
 	})

@@ -30,7 +30,7 @@ func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 		_, write := c.Set(wait.Context(t), "/own", nil, -1)
 		_, _, read := c.Get(wait.Context(t), "/own", false)
 		if errors.Is(write, wire.NoAuth) != errors.Is(read, wire.NoAuth) {
-			t.Errorf("at server %d a write returns %v, and a read %v", i+1, write, read)
+			t.Errorf("server %d: write returns %v and read returns %v, want both or neither to be NoAuth", i+1, write, read)
 		}
 		return write == nil
 	}
@@ -44,7 +44,7 @@ func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 		skip(i, true)
 		for k := range e.servers {
 			if open(k) {
-				t.Errorf("after %d servers have skipACL, server %d protects nothing", i+1, k+1)
+				t.Errorf("with skipACL on only %d servers, server %d skips ACL checks", i+1, k+1)
 			}
 		}
 	}
@@ -52,9 +52,9 @@ func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 		wait.Until(t, "both sides log the difference", func() bool { return logs[i].Contains("skipACL is ") })
 	}
 	skip(2, true)
-	wait.Until(t, "ACLs protect nothing once all have skipACL", func() bool { return open(0) && open(1) && open(2) })
+	wait.Until(t, "ACL checks are skipped on all servers", func() bool { return open(0) && open(1) && open(2) })
 	skip(0, false)
 	for k := range e.servers {
-		wait.Until(t, "one server without skipACL is enough for protection", func() bool { return !open(k) })
+		wait.Until(t, "ACLs are enforced again", func() bool { return !open(k) })
 	}
 }

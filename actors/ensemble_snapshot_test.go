@@ -22,11 +22,11 @@ func TestEnsemble_EmptyServerGetsSnapshotThenLog(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	e.awaitEqualTrees() // a lagging server cannot catch up without a quorum
+	e.awaitEqualTrees() // let all servers catch up now, while there still is a quorum
 	const emptied = 0
 	for i, r := range e.roles {
 		wait.Until(t, "the server has a checkpoint", func() bool { last, _, ok := r.Checkpoint.Last(); return ok && last > 0 })
-		e.stop(i) // the next leader has no records in memory
+		e.stop(i) // a restart empties the in-memory log, so the next leader must send a snapshot
 	}
 	if err := os.RemoveAll(filepath.Join(e.configs[emptied].DataDir, "troupe")); err != nil {
 		t.Fatal(err)
@@ -34,5 +34,5 @@ func TestEnsemble_EmptyServerGetsSnapshotThenLog(t *testing.T) {
 	e.startAll()
 	e.awaitEqualTrees()
 	leader := e.roles[e.leader()]
-	wait.Until(t, "the leader has sent a state", func() bool { return leader.Ensemble.SnapshotsSent.Load() > 0 })
+	wait.Until(t, "the leader has sent a snapshot", func() bool { return leader.Ensemble.SnapshotsSent.Load() > 0 })
 }

@@ -95,7 +95,7 @@ func (e *ensemble) mode(i int) string { return e.roles[i].Role() }
 func (e *ensemble) leader() int {
 	e.Helper()
 	leader := -1
-	wait.Until(e.T, "a leader that all follow", func() bool {
+	wait.Until(e.T, "all servers follow one leader", func() bool {
 		leader = -1
 		for i, s := range e.servers {
 			if s == nil {
@@ -163,7 +163,7 @@ func TestEnsemble_ConnectionsSurviveLeaderStop(t *testing.T) {
 	d := e.dial(l)
 	names, _, err := d.Children(ctx, "/", false)
 	if err != nil || !strings.Contains(strings.Join(names, " "), "b") {
-		t.Fatalf("the server that was away has %v, %v", names, err)
+		t.Fatalf("the restarted server has the children %v, %v; want them to include b", names, err)
 	}
 }
 
@@ -200,7 +200,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 				last = s.Mzxid
 			}
 			if last.Epoch() < 5 {
-				t.Errorf("after 400 writes the epoch is %d", last.Epoch())
+				t.Errorf("epoch after 400 writes = %d, want at least 5", last.Epoch())
 			}
 			if now := e.roles[0].Ensemble.Elections.Load(); now != elections {
 				t.Errorf("got %d elections, want none", now-elections)
@@ -212,7 +212,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 			for i := range n {
 				e.start(i)
 			}
-			wait.Until(t, "all serve again", func() bool {
+			wait.Until(t, "all servers serve clients again", func() bool {
 				for i := range n {
 					if e.mode(i) == "" {
 						return false
@@ -254,5 +254,5 @@ func TestEnsemble_ObserverReplicatesButDoesNotVote(t *testing.T) {
 			e.stop(i)
 		}
 	}
-	wait.Until(t, "nobody serves", func() bool { return e.mode(l) == "" && e.mode(3) == "" })
+	wait.Until(t, "no server serves clients", func() bool { return e.mode(l) == "" && e.mode(3) == "" })
 }

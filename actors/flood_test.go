@@ -56,7 +56,7 @@ func (n *neighbour) check(t *testing.T) {
 	close(n.stop)
 	n.done.Wait()
 	if n.err != nil || n.ops == 0 {
-		t.Errorf("the client beside it did %d writes, and ended with %v", n.ops, n.err)
+		t.Errorf("the well-behaved client did %d writes and got error %v, want some writes and no error", n.ops, n.err)
 	}
 }
 
@@ -108,10 +108,10 @@ func TestFlood_NonReadingClientHasBoundedMemory(t *testing.T) {
 	for i := range 400 {
 		r.send(requestBytes(wire.Xid(i), &wire.GetData{Path: "/large"}))
 	}
-	wait.Until(t, "some requests are taken", func() bool { return received(registry, r) >= 5 })
-	wait.Until(t, "those are worked off", func() bool { return registry.Outstanding() <= 1 })
+	wait.Until(t, "the server has read some requests", func() bool { return received(registry, r) >= 5 })
+	wait.Until(t, "the requests that were read are answered", func() bool { return registry.Outstanding() <= 1 })
 	if peak := heap(); peak > 200<<20 {
-		t.Errorf("the heap grew to %d MB", peak>>20)
+		t.Errorf("the heap grew to %d MB, want at most 200", peak>>20)
 	}
 	beside.check(t)
 	stillServes(t, s)
@@ -136,7 +136,7 @@ func TestFlood_UnreadWatchEventsDisconnectTheClient(t *testing.T) {
 	ctx := wait.Context(t)
 	for n := 0; registry.SlowReadersClosed.Load() == 0; n++ {
 		if _, err := c.Do(ctx, &wire.Multi{Ops: ops}); err != nil || n > 100 {
-			t.Fatalf("after %d events: %v", n*len(ops), err)
+			t.Fatalf("the non-reading client should have been disconnected after %d events; multi error: %v", n*len(ops), err)
 		}
 	}
 	stillServes(t, s)
@@ -171,7 +171,7 @@ func TestFlood_PipelinedLargeReadsAreNotMaterializedAtOnce(t *testing.T) {
 		}
 	}
 	if peak := heap(); peak > 300<<20 { // building all replies at once would take half a gigabyte
-		t.Errorf("the heap grew to %d MB for %d MB of replies", peak>>20, reads)
+		t.Errorf("the heap grew to %d MB for %d MB of replies, want at most 300 MB", peak>>20, reads)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestFlood_ServerStopsReadingFromNonReadingClient(t *testing.T) {
 		}
 		n, err := r.TCPConn.Write(requestBytes(wire.Xid(sent), &wire.GetData{Path: "/kb10"}))
 		if errors.Is(err, os.ErrDeadlineExceeded) && n == 0 && received(registry, r) >= int64(sent) {
-			sent-- // no backpressure yet: this process was stalled
+			sent-- // retry: the write timed out because this process was stalled, not because of backpressure
 			continue
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -207,7 +207,7 @@ func TestFlood_ServerStopsReadingFromNonReadingClient(t *testing.T) {
 	}
 	taken := received(registry, r)
 	if taken >= int64(sent) || taken > 5000 {
-		t.Errorf("%d requests were taken of %d", taken, sent)
+		t.Errorf("the server read %d of %d requests, want backpressure to stop it at 5000 or fewer", taken, sent)
 	}
 	for _, c := range registry.Connections() {
 		if n := c.Outstanding.Load(); n > 1000 {
@@ -240,15 +240,15 @@ func TestFlood_RequestsAfterAMalformedOneDoNotBlockOthers(t *testing.T) {
 		r.handshake()
 		r.send(packet)
 	}
-	wait.Until(t, "all have failed", func() bool { return registry.AuthFailed.Load() == 10 })
+	wait.Until(t, "all malformed requests have failed", func() bool { return registry.AuthFailed.Load() == 10 })
 	if _, err := dial(t, s, client.Options{}).Set(wait.Context(t), "/large", nil, -1); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestFlood_LargeWriteOfNonReadingClientReleasesCapacity includes a write that has only begun when its session is
-// closed.
-func TestFlood_LargeWriteOfNonReadingClientReleasesCapacity(t *testing.T) {
+// TestFlood_NonReadingClientDoesNotBlockOtherLargeWrites also covers a large write that is only partly received when
+// its session is closed.
+func TestFlood_NonReadingClientDoesNotBlockOtherLargeWrites(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		reads int
@@ -273,7 +273,7 @@ func TestFlood_LargeWriteOfNonReadingClientReleasesCapacity(t *testing.T) {
 				packet = append(append(packet, requestBytes(20, &wire.CloseSession{})...), write[:100]...)
 			}
 			r.send(packet)
-			wait.Until(t, "its reads are worked off", func() bool { return received(registry, r) >= int64(c.reads) })
+			wait.Until(t, "the server has received the client's reads", func() bool { return received(registry, r) >= int64(c.reads) })
 			if !c.close {
 				go r.TCPConn.Write(write) // in a goroutine, because the server may not read the request
 			}
@@ -329,7 +329,7 @@ func TestFlood_SmallOutstandingLimitStarvesNoClient(t *testing.T) {
 	if len(errs) > 0 {
 		t.Fatalf("a client failed: %v", <-errs)
 	}
-	// Each client that has acquired a credit may overdraw by one batch of at most 128 requests.
+	// The limit is soft: a client that gets one credit may exceed it by a batch of up to 128 requests.
 	if most.Load() > 3*128 {
 		t.Errorf("peak of outstanding requests = %d, want at most 384", most.Load())
 	}

@@ -28,7 +28,7 @@ func TestServer_MailboxesCountQueuedMessages(t *testing.T) {
 	}
 	all := s.Mailboxes()
 	if got := all["server"]; got.Actors != 1 || got.QueuedMessages < 99 || got.MaxQueueLength != got.QueuedMessages {
-		t.Errorf("the server's is %+v", got)
+		t.Errorf("root actor's mailbox = %+v, want one actor with at least 99 queued messages", got)
 	}
 	for _, kind := range []string{"tree", "txlog", "checkpoint", "gateway", "session", "leader", "replica", "peer"} {
 		if all[kind].Actors != 1 {
@@ -60,7 +60,7 @@ func TestServer_InProcessClientHasItsGivenIdentity(t *testing.T) {
 		t.Errorf("Known(alice) = %v, %v; want true", known, err)
 	}
 	if known, err := s.Known("/", []wire.ID{{Scheme: "digest", ID: "alice:y"}}, stopTimeout); err != nil || known {
-		t.Errorf("somebody with another password: %v, %v", known, err)
+		t.Errorf("Known with a wrong password = %v, %v; want false, nil", known, err)
 	}
 	if err := c.Close(wait.Context(t)); err != nil {
 		t.Error(err)

@@ -36,7 +36,7 @@ func TestHostile_GarbageBeforeHandshakeClosesTheConnection(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		bytes []byte
-		half  bool // half-closes the connection afterwards
+		half  bool // the client half-closes the connection after sending
 	}{
 		"nothing":                    {nil, true},
 		"three bytes":                {[]byte{0, 0, 0}, true},
@@ -67,7 +67,7 @@ func TestHostile_GarbageBeforeHandshakeClosesTheConnection(t *testing.T) {
 	stillServes(t, s)
 	wait.Until(t, "all connections are gone", func() bool { return len(registry.Connections()) == 0 })
 	if n := registry.BadFrames.Load(); n < 10 {
-		t.Errorf("%d bad frames are counted", n)
+		t.Errorf("BadFrames = %d, want at least 10", n)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestHostile_GarbageAfterHandshakeKeepsTheSession(t *testing.T) {
 		again := dialRaw(t, s)
 		again.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, Session: h.Session, Password: h.Password}))
 		if g := again.readConnectResponse(); g == nil || g.Session != h.Session {
-			t.Errorf("%s: the session came back as %+v", name, g)
+			t.Errorf("%s: connect response = %+v, want the same session", name, g)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestHostile_IncompleteHandshakeTimesOut(t *testing.T) {
 	}
 	slow.wantClosed("a client that takes too long to say it")
 	<-done
-	wait.Until(t, "both are gone", func() bool { return len(registry.Connections()) == 1 })
+	wait.Until(t, "both connections are closed", func() bool { return len(registry.Connections()) == 1 })
 	good.ask(1, &wire.Exists{Path: "/"}, wire.OK)
 }
 
@@ -186,7 +186,7 @@ func TestHostile_MaxClientCnxnsIsEnforced(t *testing.T) {
 		b = dialRaw(t, s)
 		b.send(connectBytes(wire.ConnectRequest{Timeout: 60_000}))
 		if h := b.readConnectResponse(); h == nil || h.Session == 0 {
-			t.Fatalf("the place freed for connection %d is not free: %+v", i, h)
+			t.Fatalf("connection %d: connect response = %+v, want a session, since a slot was freed", i, h)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func TestHandshake_ToleratesFragmentation(t *testing.T) {
 		for i, xid := range []wire.Xid{1, 2, 3, wire.XidPing, 5} {
 			h, d := r.reply()
 			if h.Xid != xid || h.Err != wire.OK || h.Zxid < last || i == 1 && d.Left() == 0 {
-				t.Errorf("pieces of %d: reply %d is %+v", piece, i, h)
+				t.Errorf("fragments of %d bytes: reply %d = %+v, want a successful reply in order", piece, i, h)
 			}
 			last = h.Zxid
 		}
@@ -232,7 +232,7 @@ func TestHandshake_RefusesAClientThatHasSeenALaterZxid(t *testing.T) {
 		c := dialRaw(t, s)
 		c.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, LastZxidSeen: seen}))
 		if g := c.readConnectResponse(); (g != nil) != served {
-			t.Errorf("last seen %v at %v: %+v", seen, zxid, g)
+			t.Errorf("client at zxid %v, server at %v: connect response = %+v, want served = %v", seen, zxid, g, served)
 		}
 	}
 	c := dialRaw(t, s)
@@ -288,7 +288,7 @@ func TestSession_TimeoutsAreClamped(t *testing.T) {
 		r := dialRaw(t, s)
 		r.send(connectBytes(wire.ConnectRequest{Timeout: requested}))
 		if h := r.readConnectResponse(); h == nil || h.Timeout != want {
-			t.Errorf("%d became %+v", requested, h)
+			t.Errorf("requested timeout %d: connect response = %+v, want timeout %d", requested, h, want)
 		}
 	}
 }
@@ -325,7 +325,7 @@ func TestSession_FatalRequestClosesConnectionAfterEarlierReplies(t *testing.T) {
 		r.send(append(append(bytes.Clone(before), c.frame...), behind...))
 		if c.want != nil {
 			if g, _ := r.reply(); g.Xid != 1 || g.Err != wire.OK {
-				t.Errorf("%s: before it comes %+v", name, g)
+				t.Errorf("%s: reply before the fatal request = %+v, want xid 1 and OK", name, g)
 			}
 			g, _ := r.reply()
 			if name == "closeSession" {
@@ -339,7 +339,7 @@ func TestSession_FatalRequestClosesConnectionAfterEarlierReplies(t *testing.T) {
 		again := dialRaw(t, s)
 		again.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, Session: h.Session, Password: h.Password}))
 		if g := again.readConnectResponse(); (g.Session == h.Session) != (name != "closeSession") {
-			t.Errorf("%s: the session came back as %+v", name, g)
+			t.Errorf("%s: connect response = %+v, want the same session unless it was closed", name, g)
 		}
 	}
 	r := dialRaw(t, s)
@@ -416,13 +416,13 @@ func TestHostile_ClosedConnectionsLeakNothing(t *testing.T) {
 		}
 		r.Close()
 	}
-	wait.Until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
+	wait.Until(t, "all connections are closed", func() bool { return len(registry.Connections()) == 0 })
 	readers := func() int {
 		var b strings.Builder
 		_ = pprof.Lookup("goroutine").WriteTo(&b, 2) // writing to a strings.Builder cannot fail
 		return strings.Count(b.String(), "session.(*reader).run")
 	}
-	wait.Until(t, "no reader is left", func() bool { return readers() == 0 })
+	wait.Until(t, "all reader goroutines have exited", func() bool { return readers() == 0 })
 	c := dial(t, s, client.Options{})
 	ctx := wait.Context(t)
 	wait.Until(t, "all sessions have expired", func() bool {

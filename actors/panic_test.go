@@ -30,11 +30,11 @@ func TestPanic_RestartsTheReplicaAndKeepsSessions(t *testing.T) {
 			select {
 			case <-c.Done():
 			case <-ctx.Done():
-				t.Fatal("the connection outlived its incarnation")
+				t.Fatal("the connection is still open after the replica restarted")
 			}
 			again := dial(t, s, client.Options{Session: c.SessionID(), Password: c.Password()})
 			if again.SessionID() != c.SessionID() {
-				t.Fatalf("session %v came back as %v", c.SessionID(), again.SessionID())
+				t.Fatalf("session %v was resumed as %v, want the same id", c.SessionID(), again.SessionID())
 			}
 			data, stat, err := again.Get(ctx, "/e", false)
 			if err != nil || string(data) != "mine" || stat.EphemeralOwner != c.SessionID() {
@@ -52,11 +52,11 @@ func TestPanic_InASessionEndsOneConnection(t *testing.T) {
 	select {
 	case <-victim.Done():
 	case <-ctx.Done():
-		t.Fatal("the connection outlived its actor")
+		t.Fatal("the connection is still open after its session actor panicked")
 	}
 	c := dial(t, s, client.Options{Session: victim.SessionID(), Password: victim.Password()})
 	if c.SessionID() != victim.SessionID() {
-		t.Fatal("the session is gone")
+		t.Fatal("the session could not be resumed after its actor panicked")
 	}
 	if _, err := c.Create(ctx, "/x", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatal(err)
@@ -81,8 +81,9 @@ func TestPanic_InATopLevelActorStopsTheServer(t *testing.T) {
 	}
 }
 
-// TestPanic_InTheGatewayStopsWithoutWaitingForTheReplica checks that the shutdown does not wait for an unresponsive replica.
-func TestPanic_InTheGatewayStopsWithoutWaitingForTheReplica(t *testing.T) {
+// TestPanic_InTheClientListenerStopsTheServerImmediately checks that the shutdown does not wait for an unresponsive
+// replica.
+func TestPanic_InTheClientListenerStopsTheServerImmediately(t *testing.T) {
 	s := start(t, testConfig(t))
 	suspended := 0
 	for _, pid := range s.pids("replica") {
@@ -95,7 +96,7 @@ func TestPanic_InTheGatewayStopsWithoutWaitingForTheReplica(t *testing.T) {
 	select {
 	case <-s.Done():
 	case <-time.After(10 * time.Second):
-		t.Fatal("the server waits")
+		t.Fatal("the server has not stopped 10 s after the gateway panicked")
 	}
 	if suspended != 1 {
 		t.Errorf("%d replicas were suspended, want 1", suspended)
@@ -146,20 +147,20 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 			select {
 			case <-stays.Done():
 			case <-ctx.Done():
-				t.Fatal("its connection is still open")
+				t.Fatal("the connection is still open after its session actor panicked")
 			}
 			if n := e.roles[victim].ReplicaStarts.Load(); n != incarnations {
-				t.Errorf("a panic in a session made incarnation %d", n)
+				t.Errorf("ReplicaStarts = %d after a panic in a session actor, want %d", n, incarnations)
 			}
 			continue
 		}
-		wait.Until(t, "a new incarnation after a panic in "+kind, func() bool { return e.roles[victim].ReplicaStarts.Load() == incarnations+1 })
-		wait.Until(t, "it serves again after a panic in "+kind, func() bool { return e.mode(victim) != "" })
+		wait.Until(t, "the replica has restarted after a panic in "+kind, func() bool { return e.roles[victim].ReplicaStarts.Load() == incarnations+1 })
+		wait.Until(t, "the server serves again after a panic in "+kind, func() bool { return e.mode(victim) != "" })
 	}
 	e.leader()
 	e.awaitEqualTrees()
 	names, _, err := e.dial(0).Children(ctx, "/", false)
 	if err != nil || len(names) != made+1 {
-		t.Errorf("after %d creates, the children are %v, error %v", made, names, err)
+		t.Errorf("after %d creates, the children are %v, error %v; want %d children", made, names, err, made+1)
 	}
 }

@@ -99,7 +99,7 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 		r.finish(c)
 		return
 	}
-	r.markRecovered() // unblocks Server.Recovered: from now on, startup waits only for the peers
+	r.markRecovered() // local recovery is over: from now on, startup waits only for the peers
 	self, sys := c.Self(), c.ActorSystem().Root
 	r.startTask(func(ctx context.Context, _ *diskTask) {
 		r.repairer.LoadHistory()

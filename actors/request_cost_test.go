@@ -1,6 +1,6 @@
 //go:build !race
 
-// The race detector makes allocations of its own.
+// These tests do not run with the race detector, because it adds allocations of its own.
 
 package actors
 

@@ -36,7 +36,7 @@ const stopTimeout = 10 * time.Second
 // Options are what a server needs besides its configuration.
 type Options struct {
 	Log         zerolog.Logger
-	Persistence persistence.Options // the zero value is real files; NoSync follows the configuration
+	Persistence persistence.Options // the zero value uses real files; NoSync is set from the configuration
 	// LastCounter is the zxid counter at which the leader rolls over to the next epoch. It is for tests; 0 means well
 	// before the counter overflows.
 	LastCounter uint32
@@ -83,7 +83,7 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 	if o.World != nil {
 		s.system.Extensions.Register(o.World)
 	}
-	network, err := listen(s.system, cfg, o) // before the client port, since an open client port signals that the server has started
+	network, err := listen(s.system, cfg, o) // open the quorum port first, since an open client port signals that the server has started
 	if err != nil {
 		s.system.Shutdown()
 		return nil, err
@@ -133,7 +133,7 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 		o.Addresses[s.ID] = s.QuorumAddress()
 	}
 	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
-	if o.SelfManaged { // the stored membership may have an outdated address of this server
+	if o.SelfManaged { // with discovery, use the advertised address, since the stored one may be outdated
 		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortMayDiffer()
 		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
 	}

@@ -56,7 +56,7 @@ func launch(t *testing.T, cfg *config.Config, o Options) *Server {
 	select {
 	case <-s.Serving():
 	case <-s.Done():
-		t.Fatalf("ended: %v", s.Err())
+		t.Fatalf("the server stopped during startup: %v", s.Err())
 	case <-time.After(testTimeout):
 		t.Fatal("the server has not started serving")
 	}
@@ -111,9 +111,9 @@ func TestServer_SessionExpires(t *testing.T) {
 			t.Fatalf("got event %+v after %v, want NodeDeleted after at least 250ms", e, time.Since(begin))
 		}
 	case <-time.After(dead.SessionTimeout() / 2):
-		t.Fatal("the ephemeral outlives its session")
+		t.Fatal("the ephemeral was not deleted after its session expired")
 	}
 	if _, err := c.Exists(ctx, "/e", false); err == nil {
-		t.Fatal("/e is still there")
+		t.Fatal("/e still exists after its session expired")
 	}
 }

@@ -58,7 +58,7 @@ func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 			t.Errorf("reply = %+v, want OK or NodeExists", h)
 		}
 		if heard < 5 {
-			t.Errorf("the client has heard of the server %d times in %v", heard, pieces*pause)
+			t.Errorf("the client got %d replies in %v, want at least 5", heard, pieces*pause)
 		}
 	}
 	if created != 1 {

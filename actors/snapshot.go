@@ -48,7 +48,7 @@ func (s *Server) opened(state *snapshot.Snapshot, log *wal.Log) {
 // Recent returns the WAL up to the last applied transaction, for reading while the server runs. All its entries are
 // committed and durable on this server.
 func (s *Server) Recent(within time.Duration) (*wal.CommittedLog, error) {
-	e, err := s.Snapshot(within) // a checkpoint is never ahead of the log
+	e, err := s.Snapshot(within) // a checkpoint's zxid is a safe end for the log, because the WAL is never behind it
 	if err != nil {
 		return nil, err
 	}

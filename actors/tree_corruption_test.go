@@ -42,9 +42,9 @@ func TestCorrupt_ADivergedTreeIsReplaced(t *testing.T) {
 				bad = (l + 2) % 3
 			}
 			var right *responder.TreeStats
-			wait.Until(t, "the right tree is known", func() bool { right = e.describe((l + 1) % 3); return right != nil })
+			wait.Until(t, "the correct tree's statistics are available", func() bool { right = e.describe((l + 1) % 3); return right != nil })
 			e.corrupt(bad, "/n3")
-			wait.Until(t, "the tree is another, or is being replaced", func() bool {
+			wait.Until(t, "the corrupt tree has changed or is being replaced", func() bool {
 				d := e.describe(bad)
 				return d == nil || d.Digest != right.Digest || e.roles[bad].Ensemble.DigestMismatches.Load() > 0
 			})

@@ -128,7 +128,7 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 	})
 }
 
-func TestController_AuthenticationMovesUsageAndKeepsGrants(t *testing.T) {
+func TestController_ChargesUserInsteadOfAddressAfterAuthentication(t *testing.T) {
 	c := New(Options{MaxOutstanding: 10})
 	conn := open(c, "10.0.0.1")
 	conn.ReportUsage(ResourceAmount{3, 300}, ResourceAmount{}, ResourceAmount{})
@@ -241,9 +241,9 @@ func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
 	}
 }
 
-// TestController_BacklogPassesThePollGate checks that queued requests are admitted although the CPU lane pauses for
-// network polls. Those do real I/O, so the test cannot use synctest.
-func TestController_BacklogPassesThePollGate(t *testing.T) {
+// TestController_AdmitsBacklogDespitePausesForNetworkPolls checks that queued requests are admitted although the CPU
+// lane pauses for network polls. Those do real I/O, so the test cannot use synctest.
+func TestController_AdmitsBacklogDespitePausesForNetworkPolls(t *testing.T) {
 	c := New(Options{MaxOutstanding: 1000})
 	c.Start()
 	defer c.Stop()
@@ -264,7 +264,7 @@ func TestController_BacklogPassesThePollGate(t *testing.T) {
 	all.Wait()
 }
 
-func TestController_WritesThroughOtherServersCountAsContention(t *testing.T) {
+func TestController_ReplicatedWritesActivateFairScheduling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{MaxOutstanding: 1000})
 		open(c, "10.0.0.1").Admit(reads(1), time.Now())

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestSharedReply_IsChargedOnceToItsOldestHolder(t *testing.T) {
+func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 	const size = 1000
 	c := pressured(30, new(bytes.Buffer))
 	a, b, last := open(c, "10.0.0.1"), open(c, "10.0.0.2"), open(c, "10.0.0.3")
@@ -34,7 +34,7 @@ func TestSharedReply_IsChargedOnceToItsOldestHolder(t *testing.T) {
 	}
 }
 
-func TestSharedReply_OnlyDistinctListsLeadToAnEviction(t *testing.T) {
+func TestSharedReply_OnlyDistinctUnreadChildListsCauseEviction(t *testing.T) {
 	for _, distinct := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			c, evicted := pressured(30, new(bytes.Buffer)), false
@@ -53,7 +53,7 @@ func TestSharedReply_OnlyDistinctListsLeadToAnEviction(t *testing.T) {
 	}
 }
 
-func TestSharedReply_OneListIsAllowedWhileZnodesFillTheMemory(t *testing.T) {
+func TestSharedReply_AllowsOneLargeGetChildrenWhenZnodesFillMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, evicted := pressured(90, new(bytes.Buffer)), false
 		n := open(c, "10.0.0.1")

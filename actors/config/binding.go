@@ -2,9 +2,9 @@ package config
 
 import "troupe/actors/config/keeper"
 
-// Binding says where a port listens.
+// Binding is the port and the addresses on which a listener binds.
 type Binding struct {
-	Address string // "" is every interface
+	Address string // host to bind; "" means all interfaces
 	Port    int
 	// Hosts has the listen_host addresses of a ClickHouse Keeper configuration, wildcards first. If there are any, the
 	// port binds them instead of Address.

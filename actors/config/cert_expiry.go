@@ -12,8 +12,8 @@ import (
 // expiresSoon is how long before a certificate expires the server warns of it.
 const expiresSoon = 30 * 24 * time.Hour
 
-// certificatesOf returns the certificates in a store. If own is true, s is a key store, and the result has its
-// certificate chains without their roots. Otherwise s is a trust store, and the result has its CAs.
+// certificatesOf returns the certificates whose expiry matters: for a key store, its certificate chains without their
+// roots; for a trust store, its CAs. The boolean argument is true for a key store.
 func certificatesOf(s tlsstore.Store, own bool) (list []*x509.Certificate, err error) {
 	if !own {
 		return s.CACertificates()
@@ -26,7 +26,7 @@ func certificatesOf(s tlsstore.Store, own bool) (list []*x509.Certificate, err e
 			if err != nil {
 				return nil, err
 			}
-			if !bytes.Equal(c.RawIssuer, c.RawSubject) { // nobody checks the validity dates of a root
+			if !bytes.Equal(c.RawIssuer, c.RawSubject) { // skip a self-signed root, whose validity dates are not checked
 				list = append(list, c)
 			}
 		}

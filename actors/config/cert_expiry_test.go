@@ -24,7 +24,7 @@ func TestLoad_WarnsOfExpiredIntermediateCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	if said := describeWarnings(warnings); !strings.Contains(said, `"CN=middle" expires on`) {
-		t.Errorf("the warnings are %q", said)
+		t.Errorf("warnings = %q, want one about the expiry of CN=middle", said)
 	}
 	if got, want := c.FirstExpiry(), middle.Certificate.NotAfter; !got.Equal(want) {
 		t.Errorf("the first expiry is %v, want %v", got, want)

@@ -18,7 +18,7 @@ import (
 func ClientSystemProperties(dir string) map[string]string {
 	s := newScript(dir)
 	if dir != "" {
-		s.readFiles(dir, flagFiles, func(string, error) {}) // the server reports errors in these files
+		s.readFiles(dir, flagFiles, func(string, error) {}) // read errors are ignored here, because the server reports them
 	}
 	return propertiesOf(append(s.flags("CLIENT_JVMFLAGS"), s.flags("JVMFLAGS")...))
 }

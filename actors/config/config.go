@@ -11,15 +11,15 @@ import (
 
 // Config holds a server's validated settings.
 type Config struct {
-	DataDir    string // contains myid, and our files in StateDir
-	DataLogDir string // contains our files in LogDir; the same as DataDir by default
+	DataDir    string // contains myid and the snapshot directory (StateDir)
+	DataLogDir string // contains the WAL directory (LogDir); defaults to DataDir
 	// DataDirAutocreate is false if StateDir and LogDir must already exist at startup, so that an unmounted disk is not
 	// mistaken for a new server.
 	DataDirAutocreate bool
 
 	ClientAddress           string // host to bind, without brackets; "" is every interface
 	ClientPort              int    // 0 lets the kernel pick
-	ClientPortListenBacklog int    // -1 leaves it to the system
+	ClientPortListenBacklog int    // the TCP accept backlog; -1 selects the system default
 	TCPKeepAlive            bool   // enables TCP keepalive on client connections
 	Secure                  Secure // client TLS, authentication and the audit log
 	MaxClientCnxns          int    // connections from one address; 0 is unlimited
@@ -49,14 +49,14 @@ type Config struct {
 	AutoRepair    bool          // a member with damaged files replaces them by a copy from its peers
 	ScrubInterval time.Duration // time between two passes of the background scrub; 0 disables it
 
-	MemoryFullAt int // percentage of the memory limit at which the server reports itself full; 0 disables this
+	MemoryFullAt int // percentage of the memory limit at which writes that add data are refused; 0 disables this
 
 	FourLetterWords map[string]bool // the four-letter words that the server answers
 
 	ExtendedTypes                 bool // whether TTL znodes are enabled
 	ContainerCheckInterval        time.Duration
 	ContainerMaxPerMinute         int
-	ContainerMaxNeverUsedInterval time.Duration // 0 keeps containers that never had a child
+	ContainerMaxNeverUsedInterval time.Duration // how long a container that never had a child is kept; 0 keeps it forever
 
 	EnforceQuota      bool
 	SkipACL           bool
@@ -69,7 +69,7 @@ type Config struct {
 	// OldPasswords derives session passwords as Apache ZooKeeper does, so that sessions survive a rollback to it.
 	OldPasswords bool
 
-	ForceSync bool // false acknowledges writes that are not on the disk yet
+	ForceSync bool // fsync the WAL before acknowledging writes; false risks losing them in a power failure
 	// SnapCount is the number of log records after which the server writes a checkpoint.
 	SnapCount int
 	// AutopurgeSnapRetainCount and AutopurgePurgeInterval are validated but have no effect: there is one snapshot,
@@ -98,18 +98,20 @@ type Config struct {
 	// QuorumListenOnAllIPs accepts links from other servers on every interface, and not only on the
 	// address in this server's server.N line.
 	QuorumListenOnAllIPs bool
-	QuorumTLS            *QuorumTLS // nil without certificates
+	QuorumTLS            *QuorumTLS // nil unless peers authenticate by TLS certificates
 	QuorumSecret         Secret     // empty if there is none
 	// ReadOnlyMode lets a server without a leader serve clients that accept a read-only server.
 	ReadOnlyMode bool
 	// HoldVersion (upgrade.autoFinalize=false) keeps the old cluster version after an upgrade, so that a rollback stays
 	// possible until an operator finalizes the upgrade.
 	HoldVersion bool
-	// TrustEmpty lets this server vote even though it may have lost acknowledged writes.
+	// TrustEmpty (trustEmptyServers) lets this server vote although it has lost its data, and with it perhaps
+	// acknowledged writes.
 	TrustEmpty bool
 	// StartAsFollower keeps this server from bootstrapping an ensemble.
 	StartAsFollower bool
-	// TrustCopied lets this server serve data copied from an Apache ensemble before the cutover was complete.
+	// TrustCopied lets this server serve data from a live migration from Apache ZooKeeper whose cutover did not
+	// complete.
 	TrustCopied bool
 }
 

@@ -13,14 +13,14 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Rotation has what a server needs to replace its credentials while it runs.
+// Rotation holds the settings for rotating credentials without a restart.
 type Rotation struct {
 	// AcceptedSecrets are quorum secrets that peers may use besides QuorumSecret.
 	AcceptedSecrets []Secret
 	// CredentialFiles are the files besides the zoo.cfg that reloadable credentials come from.
 	CredentialFiles []string
 
-	live *live // nil unless Reloadable has made the Config
+	live *live // the current credentials; nil unless the Config comes from Reloadable
 }
 
 // live holds the current credentials. All copies of a reloadable Config share it, so that they all see a reload.
@@ -53,8 +53,8 @@ func (c *Config) Reloadable() *Config {
 	return &r
 }
 
-// WithCurrentCredentials returns the configuration with the current credentials. Use it for every decision about a
-// password or a secret, and do not keep it. It is the same pointer as long as the credentials are the same.
+// WithCurrentCredentials returns the configuration with the most recently reloaded credentials. Call it for every
+// password or secret check, instead of keeping the result. It returns the same pointer until the credentials change.
 func (c *Config) WithCurrentCredentials() *Config {
 	if c.live == nil {
 		return c
@@ -172,7 +172,8 @@ func (c *Config) QuorumSecrets() (all [][]byte) {
 const (
 	acceptFileKey     = "quorumSecretAcceptFile"
 	oldSuperDigestKey = "DigestAuthenticationProvider.oldSuperDigest"
-	// maxAccepted bounds the time of a reload: deriving a key from a secret is slow on purpose.
+	// maxAccepted is the maximum number of additional quorum secrets. It bounds the duration of a reload, since key
+	// derivation is deliberately slow.
 	maxAccepted = 8
 )
 

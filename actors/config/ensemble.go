@@ -109,14 +109,14 @@ func MatchesConfigVersion(asked int64, inForce wire.Zxid) bool {
 	return asked == -1 || asked == int64(inForce) || asked == 0 && inForce == firstVersion
 }
 
-// List returns the ensemble's membership.
+// List returns the ensemble's membership: its servers and quorum groups.
 func (c Config) List() serverlist.Membership {
 	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.held}
 }
 
 // BindAddress returns the addresses on which the quorum port listens, as host:port separated by "|".
 func (c Config) BindAddress() string {
-	if c.NeedsBootstrap() || c.Gather.Enabled() && c.Gather.Own != "" { // the stored membership may still have an old address
+	if c.NeedsBootstrap() || c.Gather.Enabled() && c.Gather.Own != "" { // with discovery, do not bind the stored address, which may be missing or outdated
 		return c.Gather.bind()
 	}
 	if len(c.Keeper.RaftHosts) > 0 {

@@ -27,7 +27,7 @@ func load(t *testing.T, files map[string]string) (c Config, warnings, problems s
 	return c, strings.ReplaceAll(describeWarnings(list), dir, "@"), problems
 }
 
-func TestLoad_MemberNeedsListedMyID(t *testing.T) {
+func TestLoad_MyIDMustMatchAServerLine(t *testing.T) {
 	const want = "write this server's id, the N of its server.N line, into it, one of 1, 2, 3"
 	for myid, problem := range map[string]string{
 		"2\n": "",
@@ -54,9 +54,10 @@ func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 	}
 }
 
-// TestLoad_SingleServerLineWithOtherIDMeansStandalone: with one server line, a server that is not listed is standalone,
-// as in Apache ZooKeeper. With standaloneEnabled=false, or without a port for its clients, it does not start.
-func TestLoad_SingleServerLineWithOtherIDMeansStandalone(t *testing.T) {
+// TestLoad_SingleServerLineWithDifferentMyIDRunsStandalone: with one server line, a server that is not listed is
+// standalone, as in Apache ZooKeeper. With standaloneEnabled=false, or without a port for its clients, it does not
+// start.
+func TestLoad_SingleServerLineWithDifferentMyIDRunsStandalone(t *testing.T) {
 	const (
 		absent   = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one; if dataDir had data before, check that its volume is mounted"
 		unlisted = "@/data/myid:1: myid=2: there is no line server.2; write 1 into it if this is that server, or add a server line for this one"
@@ -120,7 +121,7 @@ func TestLoad_ServerLineOverridesPeerType(t *testing.T) {
 		}
 		got, warnings, problems := load(t, map[string]string{"zoo.cfg": cfg, "data/myid": c.myid})
 		if problems != "" || got.Observer() != c.observer || c.warn != strings.Contains(warnings, "all other servers use that line") {
-			t.Errorf("%+v: observer %t, %s%s", c, got.Observer(), warnings, problems)
+			t.Errorf("%+v: observer = %t, warnings and problems: %s%s; want the case's role and warning, and no problem", c, got.Observer(), warnings, problems)
 		}
 	}
 }
@@ -134,7 +135,7 @@ func TestLoadPartial_IgnoresMissingFiles(t *testing.T) {
 		t.Errorf("got %+v, %v; want an ensemble member with its dataDir and client port 2182", c, err)
 	}
 	if _, err := LoadPartial(filepath.Join(write(t, map[string]string{"zoo.cfg": "clientPort=1\n"}), "zoo.cfg")); err == nil {
-		t.Error("no dataDir, and no error")
+		t.Error("LoadPartial accepted a file without dataDir, want an error")
 	}
 }
 
@@ -176,13 +177,13 @@ func TestLoad_QuorumSecretSourcesMustAgree(t *testing.T) {
 				t.Errorf("the warning about an unauthenticated quorum does not match the configuration: %s", warnings)
 			}
 			if said := warnings + problems + fmt.Sprintf("%v %+v %s", got, got, got.QuorumSecret); strings.Contains(said, aSecret) {
-				t.Errorf("the secret is shown: %s", said)
+				t.Errorf("the output reveals the quorum secret: %s", said)
 			}
 		})
 	}
 }
 
-// shortened replaces the truncated path of a test file in a message with @/secret.
+// shortened replaces the abbreviated path of the secret file in an error message with the placeholder @/secret.
 func shortened(s string) string {
 	before, after, cut := strings.Cut(s, "...:")
 	if !cut {

@@ -49,7 +49,7 @@ func TestConfig_DerivesVotersAndObservers(t *testing.T) {
 		got := mustParse(t, c.text, c.id)
 		if got.Ensemble() != c.ensemble || !slices.Equal(got.Voters(), c.voters) || !slices.Equal(got.Observers(), c.observers) ||
 			len(got.OtherServers()) != c.others || got.Self().Host != c.host || got.Observer() != c.observer {
-			t.Errorf("%s: ensemble %t, voters %v, observers %v, others %v, self %v", c.name, got.Ensemble(), got.Voters(),
+			t.Errorf("%s: unexpected membership: ensemble %t, voters %v, observers %v, others %v, self %v", c.name, got.Ensemble(), got.Voters(),
 				got.Observers(), got.OtherServers(), got.Self())
 		}
 	}

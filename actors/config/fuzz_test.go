@@ -42,15 +42,15 @@ func FuzzParse(f *testing.F) {
 		case c.TickTime <= 0 || c.MinSessionTimeout <= 0 || c.MinSessionTimeout > c.MaxSessionTimeout:
 			t.Errorf("accepted an invalid tickTime or session timeouts: %+v", c)
 		case c.MaxSessionTimeout > (1<<31-1)*time.Millisecond:
-			t.Errorf("a session timeout that the protocol cannot say: %v", c.MaxSessionTimeout)
+			t.Errorf("accepted the session timeout %v, which overflows the protocol's 32 bits", c.MaxSessionTimeout)
 		case c.MaxClientCnxns < 0 || c.MaxCnxns < 0 || c.GlobalOutstandingLimit < 1 || c.JuteMaxBuffer < 1 || c.SnapCount < 2:
 			t.Errorf("accepted invalid limits: %+v", c)
 		case len(c.Servers) > 0 && len(c.Voters()) == 0:
 			t.Errorf("accepted a membership without voters: %+v", c.Servers)
 		case c.Ensemble() && (c.InitLimit < 1 || c.SyncLimit < 1 || c.PeerTimeout > time.Duration(c.SyncLimit)*c.TickTime):
-			t.Errorf("limits of an ensemble: %+v", c)
+			t.Errorf("accepted an invalid initLimit, syncLimit or peerTimeout: %+v", c)
 		case c.Ensemble() && c.QuorumTLS != nil && len(c.QuorumSecret) > 0:
-			t.Error("certificates and a secret")
+			t.Error("accepted both quorum TLS and a quorum secret, want at most one")
 		}
 	})
 }
@@ -64,7 +64,7 @@ func checkRefusal(t *testing.T, err error) {
 		return
 	}
 	if len(problems) == 0 {
-		t.Error("a refusal without a reason")
+		t.Error("the file was refused with an empty list of problems")
 	}
 	for _, p := range problems {
 		if s := p.String(); p.Reason == "" || strings.ContainsAny(s, "\n\r") || !strings.HasPrefix(s, "zoo.cfg:") {

@@ -8,9 +8,9 @@ import (
 
 const smallest = "dataDir=data\nclientPort=2181\n"
 
-// TestLoad_AppliesSharedJVMVariables: system properties in JVM variables that other programs share are applied, with a
-// warning.
-func TestLoad_AppliesSharedJVMVariables(t *testing.T) {
+// TestLoad_AppliesFlagsFromGenericJavaEnvironmentVariables: system properties in JVM variables that other programs
+// share are applied, with a warning.
+func TestLoad_AppliesFlagsFromGenericJavaEnvironmentVariables(t *testing.T) {
 	for _, name := range []string{"KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS"} {
 		t.Run(name, func(t *testing.T) {
 			dir := write(t, map[string]string{"zoo.cfg": smallest, "jaas.conf": `Server { DigestLoginModule required user_bob="${of.bob}"; };`})
@@ -20,16 +20,16 @@ func TestLoad_AppliesSharedJVMVariables(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c.JuteMaxBuffer != 9000000 || c.Secure.Login.Users["bob"] != "pw" {
-				t.Errorf("jute.maxbuffer is %d, the users are %v", c.JuteMaxBuffer, c.Secure.Login.Users)
+				t.Errorf("jute.maxbuffer = %d, users = %v; want 9000000, and bob with his password", c.JuteMaxBuffer, c.Secure.Login.Users)
 			}
 			if said := describeWarnings(warnings); !strings.Contains(said, "-Djute.maxbuffer: this flag is applied") || strings.Contains(said, "log4j") {
-				t.Errorf("the warnings are %q", said)
+				t.Errorf("warnings = %q, want one about jute.maxbuffer and none about log4j", said)
 			}
 		})
 	}
 }
 
-// TestLoad_JavaOptionsOverrideOtherFlags: Java appends _JAVA_OPTIONS to its command line.
+// TestLoad_JavaOptionsOverrideOtherFlags: flags in _JAVA_OPTIONS win, because Java appends them to its command line.
 func TestLoad_JavaOptionsOverrideOtherFlags(t *testing.T) {
 	t.Setenv("JVMFLAGS", "-Dzookeeper.snapCount=5")
 	t.Setenv("_JAVA_OPTIONS", "-Dzookeeper.snapCount=6")

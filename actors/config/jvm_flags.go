@@ -39,7 +39,7 @@ func (p *parser) readFlags(dir string) {
 		p.problems = append(p.problems, Problem{File: path, Key: "JVMFLAGS", Reason: err.Error()})
 	}
 	debian := newScript(dir)
-	delete(debian.vars, debianVariable) // in the environment, this variable is for all Java programs
+	delete(debian.vars, debianVariable) // use only the value from Debian's file: in the environment, this variable is meant for all Java programs
 	debian.readFiles(dir, []string{debianFile}, failed)
 	s := newScript(dir)
 	s.readFiles(dir, flagFiles, failed)

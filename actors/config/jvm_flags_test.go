@@ -109,7 +109,7 @@ ulimit -n 4096
 				t.Errorf("got\n%swant\n%s%s", d, c.want, c.problems)
 			}
 			if ran, _ := filepath.Glob(dir + "/ran"); len(ran) > 0 {
-				t.Error("a command was run")
+				t.Error("loading the configuration executed a command from a shell script")
 			}
 		})
 	}
@@ -127,7 +127,7 @@ func TestLoad_AppliesEnvironmentWithoutFile(t *testing.T) {
 	}
 	t.Setenv("JVMFLAGS", "-Dzookeeper.enforce.auth.enabled=true")
 	if _, _, err := Load(""); err == nil {
-		t.Error("a flag that protects the server was ignored")
+		t.Error("Load ignored the flag enforce.auth.enabled, want an error")
 	}
 }
 

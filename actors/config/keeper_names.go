@@ -47,11 +47,11 @@ func (k *Keeper) renameKeys(message string) string {
 		_, known := keysByName().exact[word]
 		switch {
 		case after == "/":
-		case k.names[word] != "" && (after == "" || keeper.KeyNames()[word] != ""): // Keeper's other keys may take other values
+		case k.names[word] != "" && (after == "" || keeper.KeyNames()[word] != ""): // rename a key that is followed by a value only if Keeper's key takes the same values
 			return before + k.names[word] + after
 		case serverKey.MatchString(word) && after == "":
 			return before + strings.Replace(word, ".", " ", 1)
-		case known && (strings.Contains(word, ".") || word != strings.ToLower(word)): // some keys are ordinary words
+		case known && (strings.Contains(word, ".") || word != strings.ToLower(word)): // leave keys alone that could be ordinary English words
 			return before + "troupe." + word + after
 		}
 		return match
@@ -74,7 +74,7 @@ func (p *parser) useKeeperNames() {
 		m.Key, m.Reason = k.renameKeys(m.Key), k.renameKeys(m.Reason)
 	}
 	for i := range p.warnings {
-		if w := &p.warnings[i]; !strings.HasPrefix(w.Reason, "unknown key") { // a spelling suggestion already refers to the user's own key
+		if w := &p.warnings[i]; !strings.HasPrefix(w.Reason, "unknown key") { // leave "unknown key" warnings unchanged: they already quote the user's own key
 			w.Key, w.Reason = k.renameKeys(w.Key), k.renameKeys(w.Reason)
 		}
 	}

@@ -206,7 +206,7 @@ func TestKeeperFile_MalformedFilesAreRefused(t *testing.T) {
 		}
 	}
 	if c, _, refused := loadKeepers(t, "zoo.yaml", "dataDir: /d\nclientPort: 1\n"); c.DataDir != "/d" {
-		t.Errorf("a zoo.cfg with the ending of YAML: %s", refused)
+		t.Errorf("a zoo.cfg named zoo.yaml was not read as a zoo.cfg: %s", refused)
 	}
 }
 
@@ -225,7 +225,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 	if keys, err := c.QuorumTLS.KeyStore.Keys(); err != nil || len(keys) != 1 {
 		t.Errorf("the quorum key store has %d keys, error %v; want 1", len(keys), err)
 	}
-	// Keeper finds the CAs of other servers in openSSL.client.
+	// ClickHouse Keeper verifies other servers against the CAs in openSSL.client.
 	for client, trusted := range map[string]string{"<caConfig>$DIR/ca.crt</caConfig>": "ca.crt", "<verificationMode>none</verificationMode>": "c.crt"} {
 		certificate, key := keeperCertificate(t)
 		c, _, refused := loadKeepers(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+
@@ -270,7 +270,7 @@ func TestKeeperFile_MissingElementNeverPanics(t *testing.T) {
 		for _, instead := range []string{"", "<" + name + "/>", "<" + name + ` from_env="TEST_NOT_SET"/>`} {
 			_, _, refused := loadKeepers(t, "k.xml", whole[:m[0]]+instead+after)
 			if lines := strings.Split(refused, "\n"); len(slices.Compact(slices.Sorted(slices.Values(lines)))) < len(lines) {
-				t.Errorf("%q for %s: a message comes twice:\n%s", instead, name, refused)
+				t.Errorf("replacing with %q in %s: an error is reported twice:\n%s", instead, name, refused)
 			}
 		}
 	}
@@ -293,7 +293,7 @@ func TestKeeperFile_RaftServerElementMayHaveNameSuffix(t *testing.T) {
 	}
 }
 
-func TestKeeperFile_MessagesNameKeeperKeys(t *testing.T) {
+func TestKeeperFile_ErrorMessagesUseKeeperKeyNames(t *testing.T) {
 	c, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", ""))
 	got := c.WithFileKeyNames(`set reconfigEnabled=true and quorumListenOnAllIPs=true in zoo.cfg, as server.2 has in /a/dataDir and "myid"; see myid`)
 	const want = `set keeper_server.enable_reconfiguration=true and troupe.quorumListenOnAllIPs=true in configuration file, as server 2 has in /a/dataDir and "myid"; see keeper_server.server_id`

@@ -1,12 +1,12 @@
 package config
 
-// prerequisite is a condition without which a key has no effect: see Key.requires.
+// prerequisite is a condition without which a configuration key has no effect, such as TLS being enabled. See
+// Key.requires.
 type prerequisite struct {
-	met     func(*parser) bool // called when all lines have been read
-	warning string             // the warning for each line with such a key, if the prerequisite is not met
-	usual   string             // a value that gets no warning; "" if all values do
-	// guards is true if the keys' values are parsed only once the prerequisite is met, because parsing them opens
-	// files.
+	met     func(*parser) bool // evaluates the condition, after all lines have been read
+	warning string             // the warning for each dependent key if the condition is not met
+	usual   string             // a harmless value that causes no warning; "" if every value causes one
+	// guards defers parsing the dependent keys until the condition is known to hold, because parsing them opens files.
 	guards bool
 }
 

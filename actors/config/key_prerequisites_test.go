@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestKeys_WarnOnceIfPrerequisiteIsMissing: a key gets exactly one warning if the setting that it depends on is
+// TestKeys_WarnOnceIfARequiredSettingIsMissing: a key gets exactly one warning if the setting that it depends on is
 // missing, and none otherwise.
-func TestKeys_WarnOnceIfPrerequisiteIsMissing(t *testing.T) {
+func TestKeys_WarnOnceIfARequiredSettingIsMissing(t *testing.T) {
 	const san = "ssl.x509.clientCertIdType=SAN\n"
 	for _, c := range []struct {
 		prerequisite        *prerequisite

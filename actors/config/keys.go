@@ -35,7 +35,8 @@ func Keys() []Key {
 	return keys(&c, new(tlsParts))
 }
 
-// keys returns the table of all zoo.cfg keys. Parsing a key's value stores it in c or t.
+// keys returns the table of all zoo.cfg keys. Each key's rule stores the parsed value in the given Config or TLS
+// settings.
 func keys(c *Config, t *tlsParts) []Key {
 	return slices.Concat(basicKeys(c), serverKeys(), discoveryKeys(c), limitKeys(c), memoryKeys(c), fairnessKeys(c), treeKeys(c), followKeys(c), accessKeys(c), diskKeys(c), adminKeys(c, t), traceKeys(c), keeperKeys(c),
 		quorumKeys(c), sessionKeys(c), reconfigKeys(c), quorumTLSKeys(t), secureKeys(t), refusedKeys(), ignoredKeys())

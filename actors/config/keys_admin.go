@@ -19,7 +19,7 @@ type Admin struct {
 	HostNames   []string         // in lower case; additional host names that browsers may use
 	HTTPS       *tlsserver.HTTPS // nil without HTTPS
 
-	Snapshot, Restore bool          // whether these commands are answered
+	Snapshot, Restore bool          // whether the admin commands snapshot and restore are enabled
 	RestoreEvery      time.Duration // the shortest time between two restores
 
 	Slow Slow

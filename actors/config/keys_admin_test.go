@@ -62,14 +62,14 @@ func TestAdmin_WarnsIfCommandURLHidesARoute(t *testing.T) {
 	}
 }
 
-// TestAdmin_HostNamesKeyKeepsServerOnLoopback: unlike Apache's admin.* keys, admin.hostNames does not make the admin
-// server listen on all interfaces.
-func TestAdmin_HostNamesKeyKeepsServerOnLoopback(t *testing.T) {
+// TestAdmin_SettingHostNamesKeepsTheLoopbackBinding: unlike Apache's admin.* keys, admin.hostNames does not make the
+// admin server listen on all interfaces.
+func TestAdmin_SettingHostNamesKeepsTheLoopbackBinding(t *testing.T) {
 	cfg, _, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\nadmin.hostNames=ZK.example.com, zk"), "zoo.cfg")
 	if err != nil || !slices.Equal(cfg.Admin.HostNames, []string{"zk.example.com", "zk"}) || cfg.Admin.Address != "127.0.0.1" {
 		t.Errorf("got %+v, %v; want both host names, and the address 127.0.0.1", cfg.Admin, err)
 	}
 	if _, _, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\nadmin.hostNames=https://zk"), "zoo.cfg"); err == nil {
-		t.Error("an address is taken for a host name")
+		t.Error("admin.hostNames accepted a URL, want an error")
 	}
 }

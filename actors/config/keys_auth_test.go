@@ -52,12 +52,13 @@ Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=tru
 			t.Errorf("%s: %s and\n%s\nnot %s", c.name, all, said, c.want)
 		}
 		if shown := fmt.Sprintf("%v %+v %#v %s", got, got, got.Secure.Login, said); strings.Contains(shown, "hunter") {
-			t.Errorf("%s: a password is shown: %s", c.name, shown)
+			t.Errorf("%s: the output reveals a password: %s", c.name, shown)
 		}
 	}
 }
 
-// TestLoad_QuorumSASLNeedsSecretOrTLS: a file that wants SASL between servers needs a secret or certificates.
+// TestLoad_QuorumSASLNeedsSecretOrTLS: a configuration that requires SASL between servers is accepted only with a
+// quorum secret or quorum TLS.
 func TestLoad_QuorumSASLNeedsSecretOrTLS(t *testing.T) {
 	files := map[string]string{"zoo.cfg": threeServers + "quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n", "data/myid": "1"}
 	if _, _, problems := load(t, files); strings.Count(problems, "give all servers the same secret with quorumSecretFile=PATH") != 2 {

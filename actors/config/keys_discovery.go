@@ -28,7 +28,7 @@ type Gather struct {
 	ReplaceAfter time.Duration
 
 	lastID wire.ServerID // highest server id that the stored membership has ever assigned
-	held   bool          // whether the stored membership has the autopilot paused
+	held   bool          // automatic membership changes are paused, according to the stored membership
 }
 
 const (
@@ -36,7 +36,7 @@ const (
 	sizeKey      = "ensemble.size"
 	usualPort    = 2888
 	srvPrefix    = "_"
-	portsApart   = 1000 // distance from the quorum port to the unused election port
+	portsApart   = 1000 // offset from the quorum port to the election port, which is only a placeholder
 )
 
 // Enabled reports whether peers are discovered rather than listed in the configuration.
@@ -165,8 +165,8 @@ func (g Gather) UsesSRV() bool {
 	return slices.ContainsFunc(g.Names, func(name string) bool { return !strings.Contains(name, ":") })
 }
 
-// PortMayDiffer reports whether this server's quorum port may differ from Port. That is the case if it has no
-// advertised address, and the discovery names do not all have the same port.
+// PortMayDiffer reports whether this server's quorum port is ambiguous: it has no advertised address, and the discovery
+// names have different ports.
 func (g Gather) PortMayDiffer() bool {
 	return g.Own == "" && slices.ContainsFunc(g.Names, func(name string) bool { return !strings.HasSuffix(name, ":"+g.Port()) })
 }

@@ -46,7 +46,7 @@ func TestDiscovery_RefusesConflictingKeys(t *testing.T) {
 	}
 }
 
-func TestDiscovery_StaysTLSOnlyBeforeBootstrap(t *testing.T) {
+func TestDiscovery_OpensNoPlaintextPortBeforeBootstrapIfTLSOnly(t *testing.T) {
 	c, _, err := Parse(strings.NewReader(strings.Replace(gathering, "clientPort=2181\n", secured, 1)+"zk\n"), "zoo.cfg")
 	if err != nil || !c.Secure.Only {
 		t.Errorf("Secure.Only = %t, %v, want true: there is no clientPort", c.Secure.Only, err)

@@ -128,7 +128,7 @@ func refused(name, what, consequence string) Key {
 	}}
 }
 
-// unless returns a copy of a refused key that accepts one value, which also becomes its default.
+// unless returns a copy of a refused key that accepts one harmless value, which also becomes the key's default.
 func (k Key) unless(harmless string) Key {
 	r := k.rule
 	k.Default = harmless

@@ -11,13 +11,13 @@ import (
 // Keeper has the features and the zone that the server announces to ClickHouse, and the settings that only a ClickHouse
 // Keeper configuration has.
 type Keeper struct {
-	Hidden wire.Features // features that are not announced
+	Hidden wire.Features // ClickHouse Keeper feature flags that are not announced to clients
 	Zone   string        // the availability zone; "" if it is not known
 	// ReconfigNeedsACL enforces the ACL of /zookeeper/config for Keeper-style reconfig requests, too. ClickHouse Keeper
 	// itself accepts them from any client.
 	ReconfigNeedsACL bool
 
-	keeper.Settings // zero with a zoo.cfg
+	keeper.Settings // settings from a Keeper configuration file; zero if the server was started from a zoo.cfg
 
 	names map[string]string // maps each zoo.cfg key to the Keeper key that it was translated from
 }

@@ -8,9 +8,9 @@ import (
 	"troupe/wire"
 )
 
-// TestParse_FollowKeyTakesQuorumAddresses: the value lists addresses with their quorum ports; blanks between them do
-// not matter.
-func TestParse_FollowKeyTakesQuorumAddresses(t *testing.T) {
+// TestParse_MigrationSourceIsAListOfQuorumAddresses: the value lists addresses with their quorum ports; blanks between
+// them do not matter.
+func TestParse_MigrationSourceIsAListOfQuorumAddresses(t *testing.T) {
 	const rest = "tickTime=2000\ndataDir=/data\nclientPort=2181\nfollow="
 	for value, want := range map[string]string{
 		"old1:2888, old2:2888,[::1]:2889": "[old1:2888 old2:2888 [::1]:2889]",

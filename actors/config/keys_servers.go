@@ -125,6 +125,6 @@ func (p *parser) checkGroups() {
 	}
 }
 
-// someServer is a key of parser.rejected. It records that a server.N line was invalid, so that its settings are not
-// also reported as missing.
+// someServer is the placeholder key under which the parser records that some server.N line was invalid. It suppresses
+// follow-up errors about settings that the line would have provided.
 const someServer = keeper.AnyRaftServer

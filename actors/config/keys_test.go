@@ -18,11 +18,11 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 	for _, k := range Keys() {
 		name := strings.ToLower(k.Name)
 		if other, ok := seen[name]; ok {
-			t.Errorf("%s and %s differ in case at most", k.Name, other)
+			t.Errorf("the keys %s and %s are equal, ignoring case", k.Name, other)
 		}
 		seen[name] = k.Name
 		if keyName(k.Name) != k.Name {
-			t.Errorf("%s can never be found", k.Name)
+			t.Errorf("the key %s has a prefix that the parser strips, so it can never match", k.Name)
 		}
 		if k.Description == "" || strings.HasSuffix(k.Description, ".") || strings.ContainsAny(k.Description, "\n|") {
 			t.Errorf("%s: %q is not one sentence for a table", k.Name, k.Description)
@@ -36,7 +36,7 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 		if err != nil || len(warnings) > 0 {
 			t.Errorf("the default %s gives warnings %v, error %v; want none", line, warnings, err)
 		} else if d := describe(got, base); d != "" {
-			t.Errorf("%s is not the default:\n%s", line, d)
+			t.Errorf("the documented default %s differs from the parser's:\n%s", line, d)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestKeys_RefusedAndIgnoredKeysAreReported(t *testing.T) {
 		warned := strings.Contains(describeWarnings(warnings), strings.TrimSuffix(k.Name, "*"))
 		refused := err != nil && strings.Contains(err.Error(), strings.TrimSuffix(k.Name, "*"))
 		if k.KeySupport == Refused && !refused || k.KeySupport == Ignored && (refused || !warned) {
-			t.Errorf("%s, which is %s: %v, %v", line, k.KeySupport, warnings, err)
+			t.Errorf("%s: got warnings and error that do not fit its support level %s: %v, %v", line, k.KeySupport, warnings, err)
 		}
 	}
 }
@@ -74,10 +74,10 @@ func TestKeys_IncludeEveryApacheKey(t *testing.T) {
 		}
 		n++
 		if _, ok := known.find(name); !ok {
-			t.Errorf("%s is not known", name)
+			t.Errorf("the Apache ZooKeeper key %s is missing from the table", name)
 		}
 	}
 	if n < 200 {
-		t.Errorf("only %d keys are looked at", n)
+		t.Errorf("checked only %d keys, want at least 200", n)
 	}
 }

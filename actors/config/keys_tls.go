@@ -88,8 +88,8 @@ func revocationKeys(in *storePair, whom string) []Key {
 	}
 }
 
-// checkStore opens a key store (if own is true) or a trust store, and reports errors and expiring certificates. It does
-// nothing if the parser may not read files.
+// checkStore opens a key store or a trust store, and reports errors and expiring certificates. The boolean argument is
+// true for a key store. It does nothing if the parser may not read files.
 func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 	e, ok := p.entries[key]
 	if !ok || p.rejected[key] || !p.onDisk {

@@ -17,7 +17,7 @@ import (
 type Secure struct {
 	Address string // host to bind, without brackets; "" is every interface
 	Port    int    // 0 if there is no TLS-only port
-	// Only says that all clients have to use TLS.
+	// Only disables the plaintext client port, so that all clients must use TLS.
 	Only bool
 	// Unified accepts both TLS and plaintext on the client port (port unification).
 	Unified bool

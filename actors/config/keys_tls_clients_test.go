@@ -19,7 +19,7 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 	for _, c := range []struct {
 		lines string
 		want  func(s Secure) bool
-		said  string // part of a warning or a refusal
+		said  string // a substring of the expected warning or error
 	}{
 		{port + stores, func(s Secure) bool {
 			return s.Port == 2281 && s.ClientAuth == tls.RequireAndVerifyClientCert && s.Protocols == both && !s.Only
@@ -112,7 +112,7 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 		"zookeeper.ssl.trustStore.location": dir + "/trust.jks", "zookeeper.ssl.trustStore.password": certtest.Password,
 		"zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty"}
 	if c, err := ClientTLS(properties); c != nil || err != nil {
-		t.Errorf("without client.secure: %t, %v", c != nil, err)
+		t.Errorf("ClientTLS without client.secure: enabled = %t, error = %v; want false, nil", c != nil, err)
 	}
 	properties["zookeeper.client.secure"] = "true"
 	server := tls.ConnectionState{PeerCertificates: []*x509.Certificate{ca.Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
@@ -137,8 +137,9 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 	}
 }
 
-// TestJavaPattern_MatchesJavaOrIsRefused: a regular expression either has the same meaning as in Java, or is refused.
-func TestJavaPattern_MatchesJavaOrIsRefused(t *testing.T) {
+// TestJavaPattern_BehavesAsInJavaOrIsRefused: a regular expression either has the same meaning as in Java, or is
+// refused.
+func TestJavaPattern_BehavesAsInJavaOrIsRefused(t *testing.T) {
 	for _, same := range []string{`.*`, `^a:b:c\((.+);.+;.+\)$`, `[]a]x`, `[^]a]`, `\[[a-z]`, `\Q[[&&\E`, `(?<name>x)\d{2,3}?`, `a&&b`, `\\0`} {
 		if _, err := javaPattern(same); err != nil {
 			t.Errorf("%s: %v, want it accepted", same, err)
@@ -146,7 +147,7 @@ func TestJavaPattern_MatchesJavaOrIsRefused(t *testing.T) {
 	}
 	for _, other := range []string{`(?=x)`, `(?<!x)y`, `(a)\1`, `a++`, `[a-z&&[^b]]`, `[[:alpha:]]`, `\0101`, `\v`, `(?U)\w`, `(?x) a`, `(`, `\h`} {
 		if _, err := javaPattern(other); err == nil {
-			t.Errorf("%s is accepted", other)
+			t.Errorf("javaPattern(%s) succeeded, want an error", other)
 		}
 	}
 }

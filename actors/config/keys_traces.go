@@ -8,7 +8,7 @@ import (
 // Traces contains the settings of exported traces.
 type Traces struct {
 	Endpoint string // URL of an OTLP collector; "" exports nothing
-	OneOf    int    // every slow request is traced, and one in OneOf of the others
+	OneOf    int    // sampling ratio N: one in N requests is traced, in addition to the slow ones
 }
 
 func traceKeys(c *Config) []Key {

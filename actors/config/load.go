@@ -181,7 +181,7 @@ func (p *parser) readMyID() {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) // it is unknown whether the file exists
+	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) // after these errors the file may well exist, so do not also report it as missing
 	if errors.Is(err, syscall.ENOTDIR) {
 		p.bad(p.entries["dataDir"], "want a directory, but this path or one of its parents is a file")
 		return

@@ -13,7 +13,7 @@ import (
 // write writes files into a new directory, and replaces @ in them by its path.
 func write(t *testing.T, files map[string]string) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "config") // messages shorten long paths, and that of t.TempDir has the test's name
+	dir, err := os.MkdirTemp("", "config") // not t.TempDir, whose long path would be abbreviated in error messages
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,8 +43,8 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 	const dynamic = "dataDir=@/data\ndynamicConfigFile=@/zoo.dynamic\n"
 	for _, c := range []struct {
 		name             string
-		cfg, myid, other string // other is the content of zoo.dynamic
-		want             string // how the result differs from that of base alone
+		cfg, myid, other string // file contents: zoo.cfg, myid and zoo.dynamic
+		want             string // the expected differences from the base configuration
 		err              string
 	}{
 		{name: "no myid", cfg: base},
@@ -117,7 +117,7 @@ func TestLoad_ReportsMissingFiles(t *testing.T) {
 		t.Errorf("error = %v, want a problem with dynamicConfigFile", err)
 	}
 	if _, _, err := Load(dir); err == nil {
-		t.Error("a directory was taken for a file")
+		t.Error("Load of a directory succeeded, want an error")
 	}
 }
 

@@ -89,7 +89,7 @@ type entry struct {
 	name       string // name of the key in the tables
 	flag       bool   // the entry comes from a JVM flag
 
-	lossy, badEscape bool // HasSuspectEscape and HasBadEscape of the properties.Property
+	lossy, badEscape bool // the value has a probably unintended backslash escape, or an invalid \u escape
 	odd              properties.EncodingIssue
 }
 

@@ -223,7 +223,7 @@ func TestParse_RefusesAccessControlKeysThatCannotBeEnforced(t *testing.T) {
 		pair + "quorumSecret=0123456789abcde",
 	} {
 		if _, _, err := parseString(enough + line + "\n"); err == nil {
-			t.Errorf("%s: accepted", line)
+			t.Errorf("the line %s was accepted, want an error", line)
 		}
 	}
 }
@@ -251,7 +251,7 @@ SASLAuthenticationProvider.superPassword=hunter2
 		t.Fatalf("got %v and %v, want three warnings and an error", warnings, err)
 	}
 	if said := describeWarnings(warnings) + err.Error(); strings.Contains(said, "hunter2") {
-		t.Errorf("a secret is shown:\n%s", said)
+		t.Errorf("the messages reveal a secret:\n%s", said)
 	}
 }
 
@@ -263,7 +263,7 @@ func TestDefault_MatchesSampleConfig(t *testing.T) {
 		t.Fatalf("got %v, %v; want no warning and no error", warnings, err)
 	}
 	if d := describe(c, want); d != "" {
-		t.Errorf("differs from the sample file in\n%s", d)
+		t.Errorf("Default() differs from the sample zoo.cfg:\n%s", d)
 	}
 	if c.Ensemble() || c.FourLetterWords["wchp"] || !c.FourLetterWords["srvr"] {
 		t.Errorf("got %+v, want a standalone server with the default four-letter words", c)

@@ -28,6 +28,6 @@ func TestExplainPermission_NamesOwnerAndUser(t *testing.T) {
 		t.Errorf("ExplainPermission added its explanation twice: %v", twice)
 	}
 	if other := errors.New("other"); ExplainPermission(other) != other || ExplainPermission(nil) != nil {
-		t.Error("another error is changed")
+		t.Error("ExplainPermission changed nil or an unrelated error, want it returned as is")
 	}
 }

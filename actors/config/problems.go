@@ -11,7 +11,7 @@ import (
 // Warning reports a line that has no effect, or a surprising one. It omits the value, which may be secret.
 type Warning struct {
 	File   string
-	Line   int // 0 if it is not about a line
+	Line   int // line number; 0 if the warning is not about a line
 	Key    string
 	Reason string
 }
@@ -23,7 +23,7 @@ func (w Warning) String() string {
 // Problem is a configuration error that prevents the start.
 type Problem struct {
 	File   string
-	Line   int    // 0 if it is not about a line, as for a missing key
+	Line   int    // line number; 0 if there is no line, as for a missing key
 	Key    string // as written in the file
 	Value  string // the value; "" if it is missing, or should not be shown
 	Reason string // what is wrong and what would be right

@@ -27,7 +27,7 @@ func TestLoad_WarnsOfWorldReadableSecret(t *testing.T) {
 		}
 		_, warnings, err := Load(filepath.Join(dir, "zoo.cfg"))
 		if said := strings.ReplaceAll(describeWarnings(warnings), dir, "@"); err != nil || strings.Contains(said, warning+c.file) != c.warn {
-			t.Errorf("%s with mode %o: %s%v", c.line, c.mode, said, err)
+			t.Errorf("%s with mode %o: warnings %q, error %v; want no error, and the world-readable warning = %t", c.line, c.mode, said, err, c.warn)
 		}
 	}
 }

@@ -37,8 +37,8 @@ func TestRedactedText_HidesSecrets(t *testing.T) {
 	}
 }
 
-// TestRedactedText_HidesSecretsOfUnknownKeys: a secret of another program may be within a value, under a short name, or
-// commented out.
+// TestRedactedText_HidesSecretsOfUnknownKeys covers secrets that are embedded in a value, have an abbreviated key, or
+// are commented out.
 func TestRedactedText_HidesSecretsOfUnknownKeys(t *testing.T) {
 	const open = "# the port, as in clientPort=2181\n#maxClientCnxns=60\n#authProvider.1=x\nmy.keyStoreType=JKS\nmy.monkey=x\nssl.keyStore.passwordPath=/secret/p\n"
 	shown, err := RedactedText(write(t, map[string]string{"zoo.cfg": open + `sasl.jaas.config=PlainLoginModule required username="a" password="hunter2";

@@ -15,7 +15,7 @@ const (
 func (c *Config) RequiredAuthKey() string {
 	l, s, h := &c.Secure.Login, &c.Secure, c.Admin.HTTPS
 	switch {
-	case len(l.Required) > 0 && !slices.Contains(l.Required, "ip"): // every client has an address
+	case len(l.Required) > 0 && !slices.Contains(l.Required, "ip"): // requiring the ip scheme restricts nobody, since every client has an address
 		if len(l.Required) == 1 && l.Required[0] == "sasl" {
 			return mustSASLKey + " or " + enforceKey
 		}

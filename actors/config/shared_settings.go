@@ -134,7 +134,7 @@ func (c *Config) fingerprint(secret string) string {
 	const rounds = 100_000
 	b, err := pbkdf2.Key(sha256.New, secret, []byte("troupe setting"), rounds, 1)
 	if err != nil {
-		return "set" // FIPS mode forbids this key length or hash
+		return "set" // FIPS mode forbids this derivation, so report only that the secret is set
 	}
 	return hex.EncodeToString(b)
 }
@@ -179,8 +179,8 @@ func shownValue(s peermsg.Setting) string {
 	return properties.Printable(s.Value)
 }
 
-// ChecksACLs reports whether a server with these shared settings enforces ACLs. Earlier releases do not send that
-// setting.
+// ChecksACLs reports whether a peer's shared settings say that it enforces ACLs. It returns false for earlier releases,
+// which do not send the skipACL setting.
 func ChecksACLs(theirs []peermsg.Setting) bool {
 	return slices.Contains(theirs, peermsg.Setting{Key: skipACLKey, Value: yesOrNo(false)})
 }

@@ -21,10 +21,10 @@ func TestSharedSettings_RevealNoPassword(t *testing.T) {
 	}
 	for i, s := range open {
 		if !slices.Contains(names, s.Key) {
-			t.Errorf("%s is no key", s.Key)
+			t.Errorf("the shared setting %s is not a zoo.cfg key", s.Key)
 		}
 		if strings.Contains(s.Value+keyed[i].Value, "lK75") {
-			t.Errorf("%s shows a password's hash", s.Key)
+			t.Errorf("the shared setting %s reveals a password hash", s.Key)
 		}
 		if s.Key == superDigestKey && (len(s.Value) != 2 || len(keyed[i].Value) != 16) {
 			t.Errorf("got fingerprints %q and %q, want 2 characters without a secret and 16 with one", s.Value, keyed[i].Value)
@@ -47,6 +47,6 @@ func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
 		}
 	}
 	if !ChecksACLs([]peermsg.Setting{{Key: skipACLKey, Value: "no"}}) || ChecksACLs(nil) || ChecksACLs(mine) {
-		t.Error("whether a server checks ACLs")
+		t.Error("ChecksACLs: want true only for a peer that sends skipACL=no")
 	}
 }

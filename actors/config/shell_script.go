@@ -60,7 +60,8 @@ func newScript(dir string) *script {
 	return s
 }
 
-// assign sets a shell variable, and records where each word of its value occurs, which it gets from the callback.
+// assign sets a shell variable. For error messages, it records the file and line of each word in the value, which the
+// callback provides.
 func (s *script) assign(name, value string, at func(word string) position) {
 	s.vars[name] = value
 	for _, word := range append(splitWords(value), name) {
@@ -213,7 +214,7 @@ func (s *script) source(part syntax.Node) string {
 	return s.text[part.Pos().Offset():part.End().Offset()]
 }
 
-// variables lets the shell's expansions read and set the script's variables.
+// variables adapts a script's variables to the expand.WriteEnviron interface of the shell parser.
 type variables struct{ *script }
 
 func (v variables) Get(name string) expand.Variable {

@@ -26,15 +26,15 @@ func FuzzScript(f *testing.F) {
 		lines := strings.Count(content.Content, "\n") + 1
 		for _, flag := range append(s.all(), s.skipped...) {
 			if flag.file == "java.env" && (flag.line < 1 || flag.line > lines) {
-				t.Errorf("%q is in line %d of %d", flag.word, flag.line, lines)
+				t.Errorf("flag %q is attributed to line %d, want 1 to %d", flag.word, flag.line, lines)
 			}
 		}
 	})
 }
 
-// TestScript_MemoryIsLinearInLength: the memory for a script that needs a shell does not grow with the square of its
-// length.
-func TestScript_MemoryIsLinearInLength(t *testing.T) {
+// TestScript_ParsingMemoryIsLinearInLength: the memory for a script that needs a shell does not grow with the square of
+// its length.
+func TestScript_ParsingMemoryIsLinearInLength(t *testing.T) {
 	text := "if a; then\n" + strings.Repeat("b -Dx=1\n", 5000) + "fi\n"
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -42,6 +42,6 @@ func TestScript_MemoryIsLinearInLength(t *testing.T) {
 	s.read(text, "java.env")
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; used > uint64(1000*len(text)) || len(s.skipped) != 5000 {
-		t.Errorf("%d flags and %d MB for a script of %d bytes", len(s.skipped), used>>20, len(text))
+		t.Errorf("%d flags skipped and %d MB allocated for a script of %d bytes, want 5000 flags and linear memory", len(s.skipped), used>>20, len(text))
 	}
 }

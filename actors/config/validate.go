@@ -76,7 +76,7 @@ func (p *parser) checkClientPort() {
 	if !listed && (p.cfg.Ensemble() || p.rejected["myid"]) {
 		// A self-managed server has no line before it bootstraps, and must not open a plaintext port meanwhile.
 		p.tls.secure.Only = p.cfg.Gather.Enabled() && !hasPort && p.tls.secure.Port != 0
-		return // the port may be in the line that could not be read
+		return // report no missing port: it may be in this server's server.N line, which is not known
 	}
 	switch {
 	case !hasPort && hasAddress:

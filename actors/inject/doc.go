@@ -13,11 +13,13 @@ package inject
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// KindPeerFrame is the kind of the messages that arrive from other servers. No actor has this kind.
+// KindPeerFrame is the fault injection target for messages that arrive from other servers. All other targets are kinds
+// of actors.
 const KindPeerFrame = "frame"
 
-// Crash makes the receiving actor panic, in a build with the tag faults.
+// Crash is a message that makes the receiving actor panic. It works only with the build tag "faults".
 type Crash struct{ Reason string }
 
-// RunOnActor calls Do with the receiving actor, on that actor's goroutine, in a build with the tag faults.
+// RunOnActor is a message that runs the function Do on the receiving actor's goroutine, with that actor as its
+// argument. It works only with the build tag "faults".
 type RunOnActor struct{ Do func(actor.Actor) }

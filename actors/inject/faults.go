@@ -126,7 +126,7 @@ var ahead atomic.Int64
 // clock; durations are measured with the monotonic clock.
 func Wall() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 
-// JumpClock sets the wall clock forward, or back if by is negative.
+// JumpClock shifts the wall clock by the given duration, which may be negative.
 func JumpClock(by time.Duration) { ahead.Add(int64(by)) }
 
 // ResetClock resets the wall clock to the machine's time.

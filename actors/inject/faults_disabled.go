@@ -11,7 +11,7 @@ import (
 // Actor returns the given actor unchanged. With the build tag "faults", it wraps the actor for fault injection.
 func Actor(_ string, a actor.Actor) actor.Actor { return a }
 
-// Lost returns false. With the build tag faults, it may delay a message, or report that it is dropped.
+// Lost reports whether fault injection drops a message. Without the build tag "faults", it never does.
 func Lost(string) bool { return false }
 
 // Wall returns the wall-clock time, which tests can shift with the build tag faults.

@@ -34,8 +34,7 @@ func received(t *testing.T, kind string, messages ...any) (through []any) {
 	return through
 }
 
-// TestDrop_DropsOnlyTheNextMessagesOfAKind loses the next messages of one kind, except those that start and stop
-// actors.
+// TestDrop_DropsOnlyTheNextMessagesOfAKind also checks that the messages that start and stop actors are never dropped.
 func TestDrop_DropsOnlyTheNextMessagesOfAKind(t *testing.T) {
 	require.NoError(t, DropMessages("tree", 2))
 	started := new(actor.Started)
@@ -44,14 +43,14 @@ func TestDrop_DropsOnlyTheNextMessagesOfAKind(t *testing.T) {
 	}
 	require.NoError(t, DropMessages("tree", 1))
 	if got := received(t, "txlog", "a"); len(got) != 1 {
-		t.Errorf("another kind lost its message")
+		t.Errorf("a message to another kind of actor was dropped")
 	}
 	if got := received(t, "tree", "a", "b"); !slices.Equal(got, []any{"b"}) {
 		t.Errorf("delivered %v, want only the messages that are not dropped", got)
 	}
 }
 
-func TestDelayMessages_ExpiresAfterOneSecond(t *testing.T) {
+func TestDelayMessages_FaultEndsAfterOneSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const by = 50 * time.Millisecond
 		require.NoError(t, DelayMessages("tree", by))
@@ -62,15 +61,15 @@ func TestDelayMessages_ExpiresAfterOneSecond(t *testing.T) {
 		time.Sleep(delayFor)
 		begun = time.Now()
 		if received(t, "tree", "a"); time.Since(begun) != 0 {
-			t.Error("a message is delayed after the second")
+			t.Error("a message was delayed after the fault's one second had passed")
 		}
 	})
 }
 
-func TestLost_DropsOnePeerFrame(t *testing.T) {
+func TestLost_DropsOnlyTheRequestedNumberOfPeerMessages(t *testing.T) {
 	require.NoError(t, DropMessages(KindPeerFrame, 1))
 	if first, second := Lost(KindPeerFrame), Lost(KindPeerFrame); !first || second {
-		t.Errorf("lost: the first %t, the second %t", first, second)
+		t.Errorf("first frame lost = %t, second = %t; want true, false", first, second)
 	}
 }
 
@@ -78,11 +77,11 @@ func TestJumpClock_ShiftsTheWallClock(t *testing.T) {
 	JumpClock(time.Hour)
 	JumpClock(time.Minute)
 	if d := time.Until(Wall()); d < time.Hour || d > time.Hour+time.Minute {
-		t.Errorf("it is %v ahead", d)
+		t.Errorf("the wall clock is %v ahead, want between 1h and 1h1m", d)
 	}
 	ResetClock()
 	if d := time.Until(Wall()); d > 0 {
-		t.Errorf("it is %v ahead", d)
+		t.Errorf("the wall clock is %v ahead after ResetClock, want 0", d)
 	}
 }
 
@@ -97,7 +96,7 @@ func TestActorKinds_MatchTheSupervisionTree(t *testing.T) {
 		require.NoError(t, CheckKind(m[1]))
 	}
 	if drawn != len(kinds) {
-		t.Errorf("%d kinds are drawn, %d known", drawn, len(kinds))
+		t.Errorf("doc.go has %d kinds, want the %d that can be injected", drawn, len(kinds))
 	}
 }
 

@@ -64,7 +64,7 @@ func (w *TestControl) WaitWhileHalted() {
 	}
 }
 
-// Clock returns the time of the wall clock of an actor's server.
+// Clock returns the current wall-clock time of an actor's server, including any offset that a test has set.
 func Clock(c actor.Context) time.Time {
 	if w := TestControlOf(c.ActorSystem()); w != nil {
 		return Wall().Add(time.Duration(w.offset.Load()))

@@ -14,7 +14,7 @@ import (
 // Text is the decoded content of a file, with all line endings normalized to LF.
 type Text struct {
 	Content string
-	// encodingIssues has the lines that are not UTF-8, by line number from 1.
+	// encodingIssues records how each line that is not UTF-8 was decoded, by 1-based line number.
 	encodingIssues map[int]EncodingIssue
 }
 

@@ -106,12 +106,13 @@ func splitProperty(line string) (key, value string) {
 	return line[:end], value
 }
 
-// unescape resolves the backslash escapes in s. The two flags are Property.HasSuspectEscape and Property.HasBadEscape.
+// unescape resolves the backslash escapes in s. It also reports whether a backslash was probably not meant as an
+// escape, and whether a \u escape is invalid.
 func unescape(s string) (out string, lossy, bad bool) {
 	if !strings.Contains(s, `\`) {
 		return s, false, false
 	}
-	var units []uint16 // two \u escapes can make one character, as in Java
+	var units []uint16 // UTF-16 code units, since two \u escapes can form a surrogate pair
 	for i := 0; i < len(s); {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		i += size

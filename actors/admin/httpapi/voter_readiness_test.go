@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-func TestObserverPromotion_IsPendingOnlyWhileAVoterIsMissing(t *testing.T) {
+func TestObserverPromotion_IsPendingOnlyWhileThereAreTooFewVoters(t *testing.T) {
 	// Each key has one letter per member: v for a voter and o for an observer, in upper case if the member is down. The
 	// first member is the server under test, and the expected ensemble size is four.
 	for members, want := range map[string]bool{

@@ -113,9 +113,9 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	}
 }
 
-// TestLog_MassExpiryDropsNoLaterEvents: auditing a session close costs the tree no work per ephemeral, and later events are not
-// dropped.
-func TestLog_MassExpiryDropsNoLaterEvents(t *testing.T) {
+// TestLog_DropsNoEventsAfterMassEphemeralDeletion: auditing a session close costs the tree no work per ephemeral, and
+// later events are not dropped.
+func TestLog_DropsNoEventsAfterMassEphemeralDeletion(t *testing.T) {
 	f := &file{free: make(chan struct{})}
 	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.Nop()})
 	end, behind := request(&wire.CloseSession{}, znode.Outcome{}), request(&wire.Delete{Path: "/behind"}, znode.Outcome{})
@@ -167,8 +167,8 @@ func flood(l *Log, each func()) int {
 	return most
 }
 
-// TestLog_BlockWhenFullLosesNoEventOnASlowFile checks that no event is dropped, although the file is slow and fails.
-func TestLog_BlockWhenFullLosesNoEventOnASlowFile(t *testing.T) {
+// TestLog_BlockingModeLosesNoEventOnASlowDisk checks that no event is dropped, although the file is slow and fails.
+func TestLog_BlockingModeLosesNoEventOnASlowDisk(t *testing.T) {
 	f := &file{free: make(chan struct{}), fail: 1}
 	l := New(Options{File: f, ServerUser: "zk", BlockWhenFull: true, Log: zerolog.Nop()})
 	wait.Until(t, "the first event is being written", f.hangs.Load)

@@ -58,7 +58,7 @@ func TestListCache_SharesChunksUpToItsLimit(t *testing.T) {
 	}
 }
 
-func TestSession_PreChecksLargeWritesUntilOneSucceeds(t *testing.T) {
+func TestSession_DryRunsLargeWritesUntilOneSucceeds(t *testing.T) {
 	client, asked, tell := resumed(t)
 	xid := wire.Xid(0)
 	write := func() {

@@ -19,7 +19,7 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	}
 	slow, trickle := enter("slow "), enter("trickle ")
 	enter("silent ")
-	for second := 1; second <= 50; second++ { // 20 KB at once, with a break of 2 seconds now and then
+	for second := 1; second <= 50; second++ { // the slow client averages 20 KB/s, and pauses for 2 of every 10 seconds
 		now = now.Add(time.Second)
 		if second%10 < 8 {
 			s.progress(slow, second*20_000, now)
@@ -44,11 +44,11 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	}
 }
 
-// TestSlowUploads_YieldTheirMemoryToFastUploads: when others need room in the quick pool, slow requests move to the slow pool. They are
-// cut off only if they have stalled.
+// TestSlowUploads_YieldTheirMemoryToFastUploads: when the memory pool for fast uploads is full, slow uploads move to
+// the pool for slow ones. Their clients are disconnected only if they have stalled.
 func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	now, cut := time.Now(), ""
-	all := testShared(1, 1, 4000) // 1000 of these bytes go to the quick pool
+	all := testShared(1, 1, 4000) // a quarter of the 4000 bytes is for fast uploads
 	s, w := all.arrivals, testWindow(1, all)
 	if s.poolFor(time.Millisecond) != &s.quick || s.poolFor(sample*time.Second/20_000) != &s.slow {
 		t.Error("poolFor: want the quick pool for a sample that took 1 ms, and the slow pool at 20 KB/s")
@@ -83,14 +83,15 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	}
 }
 
-// TestReader_DisconnectsAStalledLargeFrame: a client whose large frame has stalled is disconnected when another frame needs the room.
+// TestReader_DisconnectsAStalledLargeFrame: a client whose large frame has stalled is disconnected when another frame
+// needs the memory.
 func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	all := testShared(1000, 1<<20, 40_000)
 	frame := setDataFrame(100_000)
 	first, firstTold, _ := listen(t, all)
 	write(t, first, append(hello(), frame[:70_000]...))
 	wait.For(t, firstTold)
-	wait.Until(t, "the frame takes the room", func() bool {
+	wait.Until(t, "the frame has reserved its memory", func() bool {
 		all.arrivals.mu.Lock()
 		defer all.arrivals.mu.Unlock()
 		return len(all.arrivals.quick.all) > 0
@@ -117,5 +118,5 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 			break
 		}
 	}
-	wait.Until(t, "the room is given back", func() bool { return all.LaneUsage(all.arrivals.quick.lane) == 0 })
+	wait.Until(t, "the frame's memory is released", func() bool { return all.LaneUsage(all.arrivals.quick.lane) == 0 })
 }

@@ -17,14 +17,14 @@ import (
 // registered with Go's netpoller, so no thread blocks. Registrations are one-shot.
 type poller struct {
 	epoll int
-	file  *os.File // keeps epoll open
+	file  *os.File // keeps the epoll descriptor open
 	over  atomic.Bool
 
 	mu      sync.Mutex
 	waiting []*reader // parked readers, indexed by file descriptor
 }
 
-// common is the process-wide poller.
+// common holds the single epoll poller that all servers in the process share.
 var common struct {
 	mu sync.Mutex
 	*poller
@@ -65,7 +65,7 @@ func newPoller() *poller {
 	}
 	p.file = os.NewFile(uintptr(fd), "idle connections")
 	raw, err := p.file.SyscallConn()
-	if err := errors.Join(err, p.file.SetReadDeadline(time.Time{})); err != nil { // an error means that Go's poller can't wait for it
+	if err := errors.Join(err, p.file.SetReadDeadline(time.Time{})); err != nil { // setting a deadline fails if Go's netpoller cannot wait on the epoll descriptor
 		_ = p.file.Close() // nothing was registered with this epoll instance
 		return nil
 	}
@@ -96,7 +96,7 @@ func (p *poller) run(raw syscall.RawConn) {
 				go r.wake()
 			}
 		}
-		runtime.Gosched() // lets these readers run before others are woken, so that few run at the same time
+		runtime.Gosched() // let the woken readers run before waking more, to limit how many run at once
 	}
 }
 
@@ -132,8 +132,8 @@ func (p *poller) admit(r *reader, fd int) bool {
 	return true
 }
 
-// leaveToPoller makes the poller wake the reader when data arrives. If it returns true, the caller must not use
-// the reader any more.
+// leaveToPoller parks the reader in the epoll poller, which wakes it when data arrives. If it returns true, the calling
+// goroutine must not use the reader any more.
 func (r *reader) leaveToPoller() bool {
 	p, admitted := idlePoller(), false
 	if p == nil || r.raw == nil || r.secure != nil && !r.secure.HasNoBufferedData() {

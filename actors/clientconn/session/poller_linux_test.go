@@ -87,7 +87,7 @@ func (p *testConn) hello(t *testing.T) {
 	if _, ok := (<-p.told).(*ConnectFrame); !ok {
 		t.Fatal("the reader's first message is not a ConnectFrame")
 	}
-	wait.Until(t, "the poller has the reader", func() bool { return polled(p.r) })
+	wait.Until(t, "the reader is parked in the poller", func() bool { return polled(p.r) })
 }
 
 // polled reports whether the reader is parked in the poller, waiting for data.

@@ -5,7 +5,7 @@ package session
 // KeepPoller is a no-op on systems without epoll.
 func KeepPoller(bool) {}
 
-// leaveToPoller returns false: there is no poller, and the reader keeps its goroutine.
+// leaveToPoller always returns false on systems without epoll, where each reader keeps its goroutine.
 func (r *reader) leaveToPoller() bool { return false }
 
 // end is a no-op on systems without epoll: closing the connection ends the reader.

@@ -33,12 +33,12 @@ type reader struct {
 	send         func(any)
 	window       *FlowWindow
 	maxFrame     int
-	hello        time.Duration         // how long the connect request may take
+	hello        time.Duration         // timeout for receiving the connect request
 	raw          syscall.RawConn       // nil if the connection has no file descriptor
 	secure       *tlsserver.Conn       // the connection, if it has TLS
-	try          func(fd uintptr) bool // r.attempt, bound once to save an allocation per read
-	hold         *buffer               // nil if there is no data and the reader can wait without a buffer
-	buf          []byte                // hold.bytes; buf[:filled] has been read and is still to be decoded
+	try          func(fd uintptr) bool // the method value r.attempt, cached to save an allocation per read
+	hold         *buffer               // the pooled read buffer; nil while no data is buffered
+	buf          []byte                // the bytes of the read buffer; buf[:filled] is read but not yet decoded
 	filled       int
 	size         int       // size of the next buffer
 	arrival      *arrival  // the large frame at the beginning of the buffer; nil: there is none
@@ -51,7 +51,7 @@ type reader struct {
 	tracer       *tracer // nil unless the client sends trace contexts
 	xidMapper    xidMapper
 	stats        *metrics.Connection
-	linearizable bool // reads wait for the leader
+	linearizable bool // linearizable reads are enabled, so reads wait for the leader
 	liveness
 	ended bool // the connection is closed; guarded by the poller's lock
 	fd    int  // the connection's descriptor, as the poller knows it
@@ -167,9 +167,9 @@ func (r *reader) onPartialFrame() error {
 	return r.expect(wordSize+r.announced(), now.Sub(r.begins))
 }
 
-// expect blocks until memory is reserved for reading a large frame. The duration is how long the frame's first 16 KiB
-// took to arrive, and selects the quick or the slow memory pool. expect first takes a per-connection credit, so that a
-// client that does not read its replies cannot hold shared memory.
+// expect blocks until memory is reserved for receiving a large frame. The duration is how long the frame's first 16 KiB
+// took to arrive, and decides whether the memory budget for fast or for slow uploads is used. expect first takes a
+// per-connection credit, so that a client that does not read its replies cannot hold shared memory.
 func (r *reader) expect(size int, took time.Duration) error {
 	w, coming := r.window, r.window.all.arrivals
 	if !w.own.Acquire(1) || !w.Throttle(size) {
@@ -180,7 +180,7 @@ func (r *reader) expect(size int, took time.Duration) error {
 	if !ok {
 		return net.ErrClosed
 	}
-	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // if setting the deadline fails, so does the pending read
+	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // interrupts the pending read; if setting the deadline fails, the read fails too
 	r.arrival = coming.begin(p, &arrival{conn: w.Conn, grant: grant, size: size, cut: cut}, time.Now())
 	return nil
 }
@@ -197,5 +197,5 @@ func (r *reader) arrived() error {
 	if a.grant = grant; !ok {
 		return net.ErrClosed
 	}
-	return r.conn.SetReadDeadline(time.Time{}) // clear a deadline that arrival.cut may have set at the last moment
+	return r.conn.SetReadDeadline(time.Time{}) // clear the expired deadline in case the upload was aborted just as it completed
 }

@@ -25,7 +25,7 @@ const maxQueue = 1 << 16
 // of 512 requests, the server stops reading from a client that has 4 MiB of unread replies.
 const bytesPerCredit = 8 << 10
 
-// turnBytes is how many bytes a connection may write each time that the fair scheduler gives it a turn.
+// turnBytes is how many bytes a connection may write each time that the fair scheduler selects it.
 const turnBytes = admission.MaxBatchCost * fair.UnitBytes
 
 // deliver sends the client its replies and events, in the tree's order.
@@ -43,7 +43,7 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	s.sent(len(m.Replies))
 	var room [8]admission.Grant
 	done := s.replied(m, replies, room[:0])
-	if replies > 0 { // the estimate rises at once and falls slowly
+	if replies > 0 { // update the estimated reply size, which rises at once and decays slowly
 		s.window.replyBytes.Store(max(int64(min(bytes/replies, turnBytes)), s.window.replyBytes.Load()/2))
 	}
 	if extra > 0 {
@@ -84,7 +84,7 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 // connection must wait for the writeTurn message. Writes are scheduled because large replies, and watch events for
 // thousands of connections, take CPU time that was not charged when the requests were admitted.
 func (s *Session) askTurn(bulk bool) bool {
-	if s.state != open { // the last replies must not be lost
+	if s.state != open { // a closing connection writes without waiting, or its last replies would be lost
 		return false
 	}
 	if !s.awaitsTurn && s.o.SharedLimits.Contended() {
@@ -102,10 +102,9 @@ func (s *Session) onTurn(c actor.Context, m *writeTurn) (alive bool) {
 	return budget > keepBuffer && !s.out.draining
 }
 
-// send encodes and writes queued replies and events as long as the output buffer has room. The rest is encoded later,
-// since the replies to one small packet may be larger than memory. After `budget` bytes, it continues only when the
-// fair scheduler allows it. Finally it releases the given admission grants, and charges the client for the bytes
-// written.
+// send encodes and writes queued replies and watch events while the output buffer has room. The rest is encoded later,
+// since the replies to one small packet may be larger than memory. Once it has written its budget of bytes, it waits
+// for the fair scheduler. Finally it releases the given admission grants, and charges the client for the bytes written.
 func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	e := encoders.Get().(*wire.Encoder)
 	e.Xid64 = s.xid64()
@@ -190,7 +189,7 @@ func (s *Session) noteSize(size int) {
 // write sends bytes to the client. It returns false if that failed and closed the connection.
 func (s *Session) write(c actor.Context, b []byte) bool {
 	if s.broken != nil {
-		return true // the client has closed the connection
+		return true // discard the output: the client has closed the connection
 	}
 	return s.wrote(c, len(b), s.out.write(b))
 }

@@ -12,16 +12,17 @@ const (
 	// ephemeralOverhead is the memory that an ephemeral znode takes beyond the size of its create request: in the tree,
 	// and for its deletion when the session ends.
 	ephemeralOverhead = 350
-	// sharedFrom is the size from which a value or a list of children is shared with the tree instead of copied.
+	// sharedFrom is the minimum size in bytes at which a reply shares znode data or a child list with the tree instead
+	// of copying it.
 	sharedFrom = 32 << 10
 )
 
 // holdings tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
 type holdings struct {
 	tree       responder.ResourceUsage
-	counted    int // replies at the head of Session.queue that are included in queueBytes
+	counted    int // number of queued replies whose size is already included in queueBytes
 	queueBytes int
-	changed    bool // the holdings have changed since the last report
+	changed    bool // the usage has changed since it was last reported to admission control
 }
 
 // longList returns the size of a reply's child list, and a key that is the same for all replies that share the list's
@@ -90,7 +91,7 @@ func (s *Session) report() {
 			s.window.HoldShared(key, int64(bytes))
 		}
 	}
-	h.changed = s.out.draining // the outbox's buffers have to be reported again when they are gone
+	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed
 	ephemerals := int64(h.tree.Ephemerals)
 	s.window.ReportUsage(admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes},
 		admission.ResourceAmount{Count: ephemerals, Bytes: ephemerals * (s.window.ephemeralBytes.Load() + ephemeralOverhead)},

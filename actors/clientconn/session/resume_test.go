@@ -32,7 +32,7 @@ func resuming(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any
 	return resumingOf(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumingOf is like resuming, but uses the given server-wide limits.
+// resumingOf starts a session actor for a reconnecting client like resuming does, under the given server-wide limits.
 func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	system := actor.NewActorSystem()
@@ -64,13 +64,13 @@ func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked ch
 	}
 }
 
-// resumed is like resuming, and attaches the client to its session.
+// resumed starts a session actor like resuming does, and also completes the client's reconnection to its session.
 func resumed(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	return resumedOf(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumedOf is like resumed, but uses the given server-wide limits.
+// resumedOf starts a session actor whose client has reconnected to its session, under the given server-wide limits.
 func resumedOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	client, asked, tell = resumingOf(t, all)
@@ -95,9 +95,9 @@ func must[T any](t *testing.T, from chan any) T {
 	}
 }
 
-// TestResume_ReportsExpiryBeforeItIsAppliedLocally: the leader says that the session has ended, and then the tree confirms it. The
-// client is told that its session has expired.
-func TestResume_ReportsExpiryBeforeItIsAppliedLocally(t *testing.T) {
+// TestResume_ReportsSessionExpiryThatOnlyTheLeaderKnowsYet: the leader says that the session has ended, and then the
+// tree confirms it. The client is told that its session has expired.
+func TestResume_ReportsSessionExpiryThatOnlyTheLeaderKnowsYet(t *testing.T) {
 	client, asked, tell := resuming(t)
 	must[*tree.Connect](t, asked)
 	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
@@ -118,9 +118,9 @@ func TestResume_ReportsExpiryBeforeItIsAppliedLocally(t *testing.T) {
 	}
 }
 
-// TestSession_DisconnectsIfLeaderAndTreeDisagreeOnExpiry: the tree still knows a session that has ended according to the leader, even after a
-// sync. The connection is closed, and does not go on asking.
-func TestSession_DisconnectsIfLeaderAndTreeDisagreeOnExpiry(t *testing.T) {
+// TestSession_DisconnectsIfLeaderAndLocalStateDisagreeOnExpiry: the tree still knows a session that has ended according
+// to the leader, even after a sync. The connection is closed, and does not go on asking.
+func TestSession_DisconnectsIfLeaderAndLocalStateDisagreeOnExpiry(t *testing.T) {
 	client, asked, tell := resuming(t)
 	must[*tree.Connect](t, asked)
 	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
@@ -162,9 +162,9 @@ func TestSession_AnswersPingsWhileAWriteIsPending(t *testing.T) {
 	}
 }
 
-// TestSession_PreChecksLargeWritesBeforeProposing: a large write is proposed only if its dry run passes, and later requests wait for it.
-// After a leader change the dry run is repeated.
-func TestSession_PreChecksLargeWritesBeforeProposing(t *testing.T) {
+// TestSession_DryRunsLargeWritesBeforeProposing: a large write is proposed only if its dry run passes, and later
+// requests wait for it. After a leader change the dry run is repeated.
+func TestSession_DryRunsLargeWritesBeforeProposing(t *testing.T) {
 	client, asked, tell := resumed(t)
 	large, small := setDataFrame(100_000), setDataFrame(1)
 	write(t, client, bytes.Join([][]byte{large, small, large, small}, nil))
@@ -211,9 +211,9 @@ func TestSession_CloseEndsAtOnceWhenTheLeaderIsLost(t *testing.T) {
 	must[*Ended](t, asked)
 }
 
-// TestClosedConnection_StopsWaitingWhenLeaderIsLost: the actor of a closed connection waits until the leader has finished its requests. It
-// stops at once if the leader is lost, since it would hold shared credits forever.
-func TestClosedConnection_StopsWaitingWhenLeaderIsLost(t *testing.T) {
+// TestClosedConnection_AbandonsInFlightWritesWhenLeaderIsLost: the actor of a closed connection waits until the leader
+// has finished its requests. It stops at once if the leader is lost, since it would hold shared credits forever.
+func TestClosedConnection_AbandonsInFlightWritesWhenLeaderIsLost(t *testing.T) {
 	client, asked, tell := resumed(t)
 	write(t, client, setDataFrame(1))
 	must[*sessions.Submit](t, asked)
@@ -290,7 +290,7 @@ func TestSession_FinishesPendingWriteAfterClientHangsUp(t *testing.T) {
 	tell(&responder.NeedsProposal{})
 	must[*sessions.Submit](t, asked)
 	must[*tree.Detach](t, asked)
-	must[*tree.Drain](t, asked) // asks the leader when it has finished the write
+	must[*tree.Drain](t, asked) // the actor asks to be notified when the leader has finished the write
 	tell(&tree.Drained{})
 	must[*Ended](t, asked)
 
@@ -303,8 +303,9 @@ func TestSession_FinishesPendingWriteAfterClientHangsUp(t *testing.T) {
 	must[*tree.Detach](t, asked)
 }
 
-// TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies: a session has moved, and its former client does not read the replies that are left. The
-// connection gives all shared credits back once the leader has finished its requests.
+// TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies: a session has moved to another connection, and the old one
+// has unread replies. The old connection still releases its admission capacity once the leader has finished its
+// requests.
 func TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies(t *testing.T) {
 	all := testShared(100, 1<<20, 1<<25)
 	client, asked, tell := resumedOf(t, all)
@@ -324,7 +325,7 @@ func TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies(t *testing.T) {
 		t.Fatalf("the requests at the leader hold %d credits, want the 4 of their batch", got)
 	}
 	tell(&tree.Drained{})
-	wait.Until(t, "all credits are back", func() bool { return all.LaneUsage(admission.LaneWrites) == 0 })
+	wait.Until(t, "all credits are released", func() bool { return all.LaneUsage(admission.LaneWrites) == 0 })
 }
 
 // TestSession_LargeRepliesAreLoggedOnce: a client that reads a large znode again and again does not fill the log.
@@ -360,7 +361,7 @@ func TestSession_WaitsForEarlierWritesAfterMalformedAuth(t *testing.T) {
 	e.RequestFrame(1, &wire.SetData{Path: "/"})
 	e.RequestFrame(wire.XidAuth, &wire.Auth{Scheme: "x"})
 	b := e.Bytes()
-	b[len(b)-6] = 99 // a length that the request does not have
+	b[len(b)-6] = 99 // corrupt a length field of the request
 	write(t, client, b)
 	must[*sessions.Submit](t, asked)
 	must[*tree.Detach](t, asked)

@@ -24,7 +24,8 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 		return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: connection.BadRequest, Fields: []any{"error", "malformed SASL token"}}}
 	}
 	if s.o.Auth.NewSASLServer == nil {
-		// Apache ZooKeeper answers with success and no token, after which some clients ask again forever.
+		// SASL is not configured. Apache ZooKeeper would reply with success and no token, which makes some clients
+		// retry forever.
 		return s.rejectAuth(saslToken{}, noSASL)
 	}
 	if s.saslServer == nil {

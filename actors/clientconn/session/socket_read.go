@@ -18,8 +18,8 @@ func (r *reader) need(n int) error {
 	return nil
 }
 
-// read reads at least one byte. For a large frame, the buffer has exactly the frame's size, so that nothing
-// behind the frame gets into it.
+// read reads at least one byte from the socket. For a large frame, the buffer has exactly the frame's size, so that no
+// bytes of the next frame are read into it.
 func (r *reader) read() error {
 	switch {
 	case r.hold == nil && r.secure != nil:
@@ -32,7 +32,7 @@ func (r *reader) read() error {
 	case r.hold == nil:
 		r.use(take(r.size))
 	case r.filled == len(r.buf) && r.arrival != nil:
-		r.grow(r.arrival.size) // expect has reserved memory for the whole frame
+		r.grow(r.arrival.size) // memory for the whole frame is already reserved
 	case r.filled == len(r.buf):
 		r.grow(2 * len(r.buf))
 	case len(r.buf) < r.size && r.arrival == nil:

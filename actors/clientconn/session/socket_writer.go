@@ -31,7 +31,7 @@ type outbox struct {
 	compress bool            // the client has asked for compression
 	draining bool            // the writer goroutine is running
 	writing  []byte          // the outbox's own copy of the bytes that the writer goroutine is writing
-	shared   int             // number of bytes that the writer goroutine is writing for writeShared
+	shared   int             // bytes that the writer goroutine is writing from shared memory, without a copy
 	next     []byte          // output queued until the writer goroutine has finished
 }
 

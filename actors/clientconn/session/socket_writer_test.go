@@ -69,7 +69,7 @@ func TestOutbox_NeedsNoGoroutineWhileSocketHasRoom(t *testing.T) {
 	}
 }
 
-// pattern returns n bytes in which a missing part is noticed.
+// pattern returns n bytes of test data in which a lost or reordered part is detectable.
 func pattern(n int) []byte {
 	b := make([]byte, n)
 	for i := range b {
@@ -117,7 +117,8 @@ func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 	}
 }
 
-// TestOutbox_BoundsOutputForAClientThatDoesNotRead: a limited number of bytes waits for such a client, and only for a limited time.
+// TestOutbox_BoundsOutputForAClientThatDoesNotRead checks that both the amount of buffered output and the time for
+// which it is kept are limited.
 func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 	server, _ := pair(t)
 	drained := make(chan *SocketWritten, 1)

@@ -16,13 +16,13 @@ import (
 type tracer struct {
 	net.Conn
 	in     *bufio.Reader
-	left   int    // bytes of the present request that have not been read
+	left   int    // unread bytes of the current request
 	ready  []byte // bytes that Read returns next
 	traces []*wire.TraceParent
 }
 
 func newTracer(c net.Conn) *tracer {
-	const size = 4 << 10 // also the maximum size of a trace context
+	const size = 4 << 10 // size of the read buffer, and the maximum size of a trace context
 	return &tracer{Conn: c, in: bufio.NewReaderSize(c, size)}
 }
 

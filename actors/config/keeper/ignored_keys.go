@@ -50,8 +50,8 @@ var unreadKeys = []unreadRow{
 	{Warning, "it does not apply to Troupe", "*", ""},
 }
 
-// reportUnread warns about, or refuses, a Keeper setting that the translation did not use. again is true if an earlier
-// sibling element has the same name.
+// reportUnread warns about, or refuses, a Keeper setting that the translation did not use. The boolean argument is true
+// if the element repeats an earlier sibling's name.
 func (t *translator) reportUnread(s setting, again bool) {
 	path := genericPath(s.path)
 	row := unreadKeys[slices.IndexFunc(unreadKeys, func(r unreadRow) bool {

@@ -142,7 +142,7 @@ func (t *translator) tuning() {
 	most, least := longest.or("100000"), shortest.or("10000")
 	if a, err := strconv.Atoi(most); err == nil && a > 0 {
 		if b, err := strconv.Atoi(least); err == nil {
-			least = strconv.Itoa(min(a, b)) // the maximum takes precedence over a larger minimum
+			least = strconv.Itoa(min(a, b)) // a minimum session timeout above the maximum is lowered to the maximum
 		}
 	}
 	t.put("maxSessionTimeout", most, longest)
@@ -193,7 +193,7 @@ func (t *translator) copyQuantity(name string, s setting) {
 		t.copy(name, s)
 		return
 	}
-	n, _ := strconv.ParseInt(m[1], 10, 64) // it has at most nine digits
+	n, _ := strconv.ParseInt(m[1], 10, 64) // cannot fail: the pattern allows at most nine digits
 	for range 1 + strings.Index("KMG", strings.ToUpper(m[2])) {
 		n *= map[string]int64{"": 1000, "i": 1024}[m[3]]
 	}

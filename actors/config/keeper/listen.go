@@ -18,7 +18,7 @@ func (t *translator) ports() {
 		port := t.get(path)
 		if port.exists() {
 			t.copy(portKey, port)
-			t.put(addressKey, hosts[0], first) // where 'troupe status' and other commands find the server
+			t.put(addressKey, hosts[0], first) // 'troupe status' and other commands connect to this address
 			t.Settings.ListenHosts[addressKey] = hosts
 		}
 		return port.exists()
@@ -56,7 +56,7 @@ func (t *translator) listenHosts() (hosts []string, first setting) {
 // host is a configuration element whose value is a host name or IP address.
 type host struct {
 	setting
-	name string // without brackets
+	name string // host name or IP address, without IPv6 brackets
 }
 
 // hosts parses the top-level elements with the given name, such as listen_host, and returns the valid hosts.

@@ -22,7 +22,8 @@ func (t *translator) certificates() {
 		}
 		return
 	}
-	// A cipherList does not apply to TLS 1.3, which is all that servers use among themselves.
+	// Refuse the OpenSSL cipher settings that would have an effect. cipherList has none between servers, which use only
+	// TLS 1.3.
 	for _, list := range []struct {
 		path    string
 		applies bool
@@ -87,7 +88,7 @@ func (t *translator) httpsControl() {
 	if !port.exists() {
 		return
 	}
-	if !own.exists() { // Keeper does not open the port either
+	if !own.exists() { // without a certificate, ClickHouse Keeper does not open the HTTPS port either
 		t.warn(t.entry(port), "ignored: HTTPS needs a certificate, and "+own.path+" is not set")
 		return
 	}

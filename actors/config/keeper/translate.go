@@ -63,7 +63,7 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	return &t.Translation, nil
 }
 
-// get returns the setting at a dotted path, and marks it as read, so that it is not reported as ignored.
+// get returns the Keeper setting at a dotted path, and marks it as read, so that it is not reported as ignored.
 func (t *translator) get(path string) setting { return t.below(setting{Element: t.root}, path) }
 
 // below returns the setting at a path relative to parent, and marks it as read.

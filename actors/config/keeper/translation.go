@@ -12,12 +12,13 @@ const (
 	RaftKey         = keeperServer + "raft_configuration"
 )
 
-// AnyRaftServer is the name in Translation.RejectedKeys that stands for any server of raft_configuration.
+// AnyRaftServer is the placeholder key in Translation.RejectedKeys which says that some server in Keeper's
+// raft_configuration is invalid.
 const AnyRaftServer = "server.N"
 
 // Translation is a ClickHouse Keeper configuration converted to zoo.cfg keys, with the resulting warnings and errors.
 type Translation struct {
-	Entries     []Entry // each ZooCfgKey occurs once
+	Entries     []Entry // the translated settings, at most one per zoo.cfg key
 	Diagnostics []Diagnostic
 	// RejectedKeys has the zoo.cfg keys that already have a Diagnostic, so that they are not also reported as missing.
 	// MissingEntries has placeholder entries for those that later validation expects to find.
@@ -27,12 +28,12 @@ type Translation struct {
 	// Values has all of the file's values, in order, after merging and substitution.
 	Values []Value
 
-	ID             wire.ServerID // wire.Nobody if it is not known
+	ID             wire.ServerID // this server's id; wire.Nobody if it is not known
 	HiddenFeatures wire.Features
 	Settings       Settings
 
-	KeyFile     string // the private key of CertificateFile, if it is in another file
-	Certificate Entry  // the element that names the key store of Settings.HTTPS
+	KeyFile     string // path of the private key, if it is not in the certificate file
+	Certificate Entry  // the Keeper setting that names the HTTPS port's certificate, for error messages
 }
 
 // Entry is a zoo.cfg key and value, together with the Keeper element that it was translated from.
@@ -40,7 +41,7 @@ type Entry struct {
 	ZooCfgKey, Value       string // the key and its value in zoo.cfg terms
 	KeeperKey, KeeperValue string // the element's path and text in Keeper's file
 	File                   string
-	Line                   int // 0 for a default
+	Line                   int // line in the file; 0 for a default value
 }
 
 // Value is a leaf element of a Keeper configuration, with its dotted path and text.
@@ -68,7 +69,7 @@ const (
 
 // Settings holds the Keeper settings that have no zoo.cfg key.
 type Settings struct {
-	File bool // the configuration is Keeper's; the fields below are zero otherwise
+	File bool // true if the server was started from a Keeper configuration file; otherwise the other fields are zero
 
 	ListenHosts map[string][]string // listen hosts by zoo.cfg address key; see config.Binding
 	ListenTry   bool
@@ -79,10 +80,10 @@ type Settings struct {
 	Umask               int             // permission bits that the server's files must not have
 
 	AllowList              string // four_letter_word_allow_list, as written
-	ReadyPath, MetricsPath string // further paths of /ready and /metrics; "" for none
+	ReadyPath, MetricsPath string // custom URL paths that also serve /ready and /metrics; "" for none
 	HTTPSPort              int    // a second port of the admin server; 0 for none
 	HTTPS                  *tlsserver.HTTPS
-	MemorySoftLimit        int64 // memory use in bytes at which the server is full; 0 if unset
+	MemorySoftLimit        int64 // memory use in bytes at which writes that add data are refused; 0 if unset
 }
 
 // KeyNames maps zoo.cfg keys to their Keeper equivalents, for keys that messages may mention even if they are not set.

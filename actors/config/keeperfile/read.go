@@ -55,7 +55,7 @@ func Read(path string, read func(path string) (string, error)) (*Element, error)
 		switch {
 		case more.Name == root.Name || isRoot(more) && isRoot(root):
 			root.merge(more)
-		case isRoot(root): // Keeper refuses this, too
+		case isRoot(root): // the root elements differ, which ClickHouse Keeper refuses too
 			return nil, fmt.Errorf("read %s: the root element is <%s>, want <%s>", file, more.Name, root.Name)
 		}
 	}

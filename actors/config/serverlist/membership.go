@@ -122,8 +122,8 @@ func (l Membership) String() string {
 	return text
 }
 
-// inherit carries LastID and AutopilotPaused over from the active membership (the first argument) to the requested one.
-// It keeps the requested paused state if the request's text sets it. Only ensembles that assign ids use it.
+// inherit copies LastID and AutopilotPaused from the active membership into the one that a reconfig requests, unless
+// the request itself sets the paused state. It applies only to ensembles that assign server ids themselves.
 func (l *Membership) inherit(was Membership, asked string) {
 	for _, s := range append(slices.Clone(was.Servers), l.Servers...) {
 		l.LastID = max(l.LastID, was.LastID, s.ID)

@@ -41,7 +41,7 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 			return "", err
 		}
 		l.inherit(was, q.NewMembers)
-	} else { // earlier releases cannot parse the lines for these fields
+	} else { // drop the autopilot's metadata lines, which earlier releases cannot parse
 		l.LastID, l.AutopilotPaused, l.ChangeReason = 0, false, ""
 	}
 	voters := l.Voters()

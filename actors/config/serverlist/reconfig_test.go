@@ -33,7 +33,7 @@ func TestReconfigure_AppliesOrRefusesRequests(t *testing.T) {
 	const groups = "group.1=1:2\nweight.1=1\nweight.2=3\n"
 	whole := wire.Reconfig{NewMembers: one + two + "group.1=1:2,weight.2=3"}
 	if got, err := Reconfigure(one+two, &whole, Rules{StandaloneEnabled: true}); got != one+two+groups || err != nil {
-		t.Errorf("a list with groups: %q, %v", got, err)
+		t.Errorf("reconfig with groups = %q, %v; want the servers and their groups", got, err)
 	}
 	for name, q := range map[string]wire.Reconfig{"an increment with groups": {Joining: "server.3=c:1:2;3"}, "a voter without a group": {NewMembers: one + two + three + "group.1=1"},
 		"a taken port in a whole list": {NewMembers: one + "server.2=a:1:9;3"}} {
@@ -42,7 +42,7 @@ func TestReconfigure_AppliesOrRefusesRequests(t *testing.T) {
 		}
 	}
 	if got, err := Reconfigure(one+two, &wire.Reconfig{Leaving: "2"}, Rules{}); got != one || err != nil {
-		t.Errorf("one server, which may be alone: %q, %v", got, err)
+		t.Errorf("reconfig down to one server = %q, %v; want only server 1", got, err)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 	for _, c := range []struct {
 		q    wire.Reconfig
 		want string
-		code wire.ErrorCode // the expected error; 0 with an empty want means BadArguments
+		code wire.ErrorCode // the expected error code; if it is 0 and no membership is expected, BadArguments
 	}{
 		{q: wire.Reconfig{Joining: " server.3 = c:1:2:Observer ; 3 ,"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "3=c:1:2:observer;3"}, want: one + two + three},
@@ -101,13 +101,13 @@ func TestReconfigure_MultipleServerAddressesRequireMultiAddressEnabled(t *testin
 	}
 	q.Joining = "server.3=c:2888:3888|b:3888:4888;2181"
 	if got, err := Reconfigure(one+two, &q, Rules{MultiAddress: true}); err == nil {
-		t.Errorf("server 2 has the port, too: got %q", got)
+		t.Errorf("Reconfigure = %q, want an error, since server 2 uses the same host and port", got)
 	}
 }
 
-// TestReconfigure_KeepsAutopilotLinesOnlyWhenSelfManaged: autopilot's metadata lines are kept only in a self-managed
-// ensemble, and a change's reason is not inherited by the next change.
-func TestReconfigure_KeepsAutopilotLinesOnlyWhenSelfManaged(t *testing.T) {
+// TestReconfigure_KeepsAutopilotMetadataOnlyIfAutopilotIsEnabled: autopilot's metadata lines are kept only in a
+// self-managed ensemble, and a change's reason is not inherited by the next change.
+func TestReconfigure_KeepsAutopilotMetadataOnlyIfAutopilotIsEnabled(t *testing.T) {
 	const one, two, kept = "server.1=a:1:2:participant;0.0.0.0:3\n", "server.2=b:1:2:observer;0.0.0.0:3\n", "last=2\nheld=true\nwhy=server 2 joins at b:1\n"
 	for name, c := range map[string]struct {
 		from    string

@@ -62,7 +62,8 @@ func TestAuthenticate_ReturnsVerdictPerScheme(t *testing.T) {
 	}
 }
 
-// TestAuthenticate_DetectsWrongPasswordOnlyForSuperUser: only a wrong password of the super user is answered slowly.
+// TestAuthenticate_DetectsWrongPasswordOnlyForSuperUser: only the super user's password is known to the server, so only
+// a wrong one for that user is detected and delayed.
 func TestAuthenticate_DetectsWrongPasswordOnlyForSuperUser(t *testing.T) {
 	const digest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 	for _, c := range []struct {

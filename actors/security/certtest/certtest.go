@@ -40,7 +40,7 @@ type Template struct {
 	URIs                     []string // URIs among the subject alternative names
 	OCSP, CRL                []string // URLs for revocation checks
 	NotBefore, Expiry        time.Time
-	ExtKeyUsages             []x509.ExtKeyUsage // nil for servers and clients
+	ExtKeyUsages             []x509.ExtKeyUsage // extended key usages; nil allows both server and client authentication
 	SHA1                     bool               // sign the certificate with SHA-1
 	IsCA                     bool               // issue a CA certificate
 	UnknownCriticalExtension bool               // add an unknown critical extension

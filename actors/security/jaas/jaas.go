@@ -24,7 +24,7 @@ type Module struct {
 	Class   string // the module's class name, without its Java package
 	Options map[string]string
 	Line    int // line number at which the module begins
-	// DuplicateOptions names the options that it has more than once. As in Java, the last value counts.
+	// DuplicateOptions names the options that occur more than once in the module. As in Java, the last value wins.
 	DuplicateOptions []string
 }
 

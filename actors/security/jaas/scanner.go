@@ -24,8 +24,8 @@ const smartQuotes = "“”„‟‘’‚«»"
 type scanner struct {
 	rest  string
 	line  int    // line number of the current token
-	last  int    // line of the token before
-	began bool   // the line already has a token
+	last  int    // line number of the previous token
+	began bool   // a token has already been read on the current line
 	kind  rune   // kind of the current token
 	text  string // text of the current token, without quotes
 }

@@ -6,7 +6,7 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// Without the intermediate, the peer could not build a chain to its CA.
+// A key's chain keeps an intermediate CA that is signed with SHA-1, or the peer could not build a chain to its root.
 func TestKeys_KeepsSHA1IntermediateInChain(t *testing.T) {
 	middle, own := certtest.NamedTemplate("middle"), certtest.NamedTemplate("own")
 	middle.IsCA, own.SHA1 = true, true

@@ -110,7 +110,7 @@ func issuer(of *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
 		return nil
 	}
 	for _, c := range list {
-		if bytes.Equal(of.RawIssuer, c.RawSubject) && c.CheckSignature(of.SignatureAlgorithm, of.RawTBSCertificate, of.Signature) == nil { // CheckSignatureFrom refuses SHA-1
+		if bytes.Equal(of.RawIssuer, c.RawSubject) && c.CheckSignature(of.SignatureAlgorithm, of.RawTBSCertificate, of.Signature) == nil { // CheckSignatureFrom is not used, because it rejects SHA-1
 			return c
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestKeys_ReadsKeytoolAndOpenSSLStores reads stores that those programs have written.
+// TestKeys_ReadsKeytoolAndOpenSSLStores reads key stores that were written by keytool and by OpenSSL.
 func TestKeys_ReadsKeytoolAndOpenSSLStores(t *testing.T) {
 	for _, name := range []string{"keytool-rsa.jks", "keytool-ec.p12", "openssl.p12", "openssl.pem"} {
 		keys, err := ReadKeys(read(t, name), certtest.Password)
@@ -50,7 +50,7 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 	}
 	encrypted := slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: locked}), id.CertificatePEM())
 	if keys, err := ReadKeys(encrypted, certtest.Password); err != nil || len(keys) != 1 {
-		t.Errorf("an encrypted key: %v, %v", keys, err)
+		t.Errorf("ReadKeys with an encrypted key = %v, %v; want one key", keys, err)
 	}
 	old := "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: DES-EDE3-CBC,1\n\nAAAA\n-----END RSA PRIVATE KEY-----\n"
 	for _, c := range []struct {
@@ -79,13 +79,13 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 		}
 	}
 	if list, err := ReadCACertificates(id.KeyPEM(t), certtest.Password); err == nil {
-		t.Errorf("a key has the authorities %v", list)
+		t.Errorf("ReadCACertificates of a bare private key = %v, want an error", list)
 	}
 }
 
-// TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava: keytool writes keys and trusted certificates into one store. As
-// in Java, its keys' own certificates are trusted, too, and the others of their chains are not.
-func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
+// TestAuthorities_TrustsCertificatesOfPrivateKeyEntriesLikeJava: keytool writes keys and trusted certificates into one
+// store. As in Java, its keys' own certificates are trusted, too, and the others of their chains are not.
+func TestAuthorities_TrustsCertificatesOfPrivateKeyEntriesLikeJava(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
 	id := ca.Issue(t, certtest.NamedTemplate("zk1"))
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 		}
 		slices.Sort(names)
 		if got := strings.Join(names, " "); err != nil || got != c.keys {
-			t.Errorf("%s has the keys %s, %v", c.name, got, err)
+			t.Errorf("%s: keys = %s, %v; want %s", c.name, got, err, c.keys)
 		}
 		list, err := ReadCACertificates(c.data, certtest.Password)
 		names = nil
@@ -121,7 +121,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 			t.Errorf("%s trusts %s, error %v; want %s", c.name, got, err, c.trusted)
 		}
 		if _, err := ReadCACertificates(c.data, "hunter2"); err == nil || !strings.Contains(err.Error(), "the password is wrong") {
-			t.Errorf("%s with a wrong password: %v", c.name, err)
+			t.Errorf("%s with a wrong password: error = %v, want \"the password is wrong\"", c.name, err)
 		}
 	}
 }
@@ -149,10 +149,10 @@ func FuzzKeys(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if keys, err := ReadKeys(data, certtest.Password); err == nil && len(keys) == 0 {
-			t.Error("no keys, and no error")
+			t.Error("ReadKeys returned neither keys nor an error")
 		}
 		if list, err := ReadCACertificates(data, certtest.Password); err == nil && len(list) == 0 {
-			t.Error("no authorities, and no error")
+			t.Error("ReadCACertificates returned neither certificates nor an error")
 		}
 	})
 }

@@ -73,7 +73,7 @@ func pemCertificates(data []byte) ([]*x509.Certificate, error) {
 		der := block.Bytes
 		var first asn1.RawValue
 		if _, err := asn1.Unmarshal(der, &first); err == nil && block.Type == "TRUSTED CERTIFICATE" {
-			der = first.FullBytes // OpenSSL adds the purposes for which it trusts the certificate
+			der = first.FullBytes // strip the trust settings that OpenSSL appends to a TRUSTED CERTIFICATE
 		}
 		c, err := x509.ParseCertificate(der)
 		if err != nil {

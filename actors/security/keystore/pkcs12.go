@@ -13,7 +13,6 @@ import (
 
 // pkcs12Keys returns the private keys of a PKCS12 store with their certificate chains. The pkcs12 library checks the
 // password, but reads only stores with a single key or only trusted certificates; openPKCS12 parses all others.
-
 func pkcs12Keys(data []byte, password string) ([]tls.Certificate, error) {
 	key, leaf, others, err := pkcs12.DecodeChain(data, password)
 	if err == nil {

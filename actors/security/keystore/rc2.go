@@ -41,7 +41,7 @@ func newRC2(key []byte) *rc2 {
 // BlockSize implements cipher.Block.
 func (*rc2) BlockSize() int { return 8 }
 
-// Encrypt implements cipher.Block. Nothing is encrypted here.
+// Encrypt implements cipher.Block. It panics, since this package only decrypts.
 func (*rc2) Encrypt(_, _ []byte) { panic("keystore: RC2 only decrypts") }
 
 // Decrypt implements cipher.Block.

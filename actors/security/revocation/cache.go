@@ -30,7 +30,7 @@ type entry[T any] struct {
 	ready chan struct{}
 	value T
 	err   error
-	since time.Time // when the answer came, or when finding it failed
+	since time.Time // when the lookup succeeded or failed
 	until time.Time // when the value becomes invalid
 	old   bool      // the refresh has failed, and the value is stale
 }
@@ -40,8 +40,8 @@ func newCache[T any](capacity int) *cache[T] {
 }
 
 // get returns the cached value for a key. If the entry is missing or due for a refresh, it calls the lookup function
-// with the previous value, if any. If the lookup fails, get returns the previous value until that expires, and sets the
-// result old to true.
+// with the previous value, if any. If the lookup fails, get returns the previous value until that expires, and reports
+// it as stale.
 func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (T, time.Time, error)) (value T, old bool, err error) {
 	m.mu.Lock()
 	e := m.asked[question]

@@ -22,7 +22,7 @@ type revocationList struct {
 	revoked  map[string]struct{} // serial numbers
 	scope    scope
 	until    time.Time // nextUpdate: when the CRL expires
-	modified string    // the header Last-Modified with which the list came
+	modified string    // the Last-Modified header of the CRL's download
 }
 
 // scope is a CRL's issuingDistributionPoint extension: which certificates it covers.

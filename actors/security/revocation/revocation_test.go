@@ -91,7 +91,7 @@ func (r *responder) check(m Methods, c *certtest.Identity) error {
 	return New(m).CheckAnyChain(r.t.Context(), [][]*x509.Certificate{{c.Certificate, r.ca.Certificate}})
 }
 
-// expect compares an error with a part of its text, or nil with "".
+// expect checks that the error contains the wanted text or, if that text is empty, that the error is nil.
 func expect(t *testing.T, what string, err error, want string) {
 	t.Helper()
 	if err == nil && want == "" || err != nil && want != "" && strings.Contains(err.Error(), want) {
@@ -125,7 +125,7 @@ func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 	r.Close()
 	expect(t, "no server", r.check(both, good), "cannot be determined")
 	if n := r.asked.Load(); n > 0 {
-		t.Errorf("%d questions by OCSP, which is off", n)
+		t.Errorf("%d OCSP requests although OCSP is disabled, want 0", n)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestCheck_RejectsRevokedIntermediate(t *testing.T) {
 		t.Errorf("check = %v, want ErrRevoked", err)
 	}
 	if err := c.CheckAnyChain(t.Context(), [][]*x509.Certificate{chain[1:], {leaf.Certificate, r.ca.Certificate}}); err != nil {
-		t.Errorf("another chain is good: %v", err)
+		t.Errorf("CheckAnyChain with one unrevoked chain = %v, want nil", err)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	}
 	all.Wait()
 	if n := r.read.Load(); n != 1 {
-		t.Errorf("the list was read %d times", n)
+		t.Errorf("the CRL was downloaded %d times, want 1", n)
 	}
 	r.mu.Lock()
 	r.crl = r.ca.CRL(t, r.until, client)
@@ -247,7 +247,7 @@ func TestCheck_UnknownStatusFallsBackToCRL(t *testing.T) {
 	expect(t, "a list without it", check(), "")
 }
 
-// TestCheck_HungCRLServerEndsWithContext: if the server of a list does not answer, the check ends with its context.
+// TestCheck_HungCRLServerEndsWithContext: if a CRL server does not answer, the check returns when its context ends.
 func TestCheck_HungCRLServerEndsWithContext(t *testing.T) {
 	r := respond(t)
 	r.mu.Lock()
@@ -258,7 +258,7 @@ func TestCheck_HungCRLServerEndsWithContext(t *testing.T) {
 	expect(t, "silence", err, "no answer in time")
 }
 
-// TestScope_CRLForOtherCertificatesIsIgnored: a list that covers other certificates is not used.
+// TestScope_CRLForOtherCertificatesIsIgnored: a CRL whose scope does not cover the certificate is not used.
 func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 	r := respond(t)
 	client := r.client()

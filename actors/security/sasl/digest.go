@@ -11,13 +11,13 @@ import (
 	"unicode/utf8"
 )
 
-// ZooKeeper's servers and clients always use these names.
+// ZooKeeper's servers and clients always use these fixed names in a DIGEST-MD5 exchange.
 const (
 	digestRealm = "zk-sasl-md5"
 	digestURI   = "zookeeper/" + digestRealm
 )
 
-// maxToken is the largest size of a token in bytes. Clients need less.
+// maxToken is the maximum size of a DIGEST-MD5 token in bytes. Real clients send far less.
 const maxToken = 4096
 
 // NewDigestServer starts the server side of DIGEST-MD5 (RFC 2831). password returns a user's password, and whether the
@@ -110,7 +110,7 @@ type digestClient struct {
 	begun    bool
 }
 
-// Refused explains a refusal by the server, which gives no reason itself.
+// Refused returns the likely reason why the server rejected the authentication, since the server gives none.
 func (c *digestClient) Refused() string { return "wrong user or password" }
 
 // Step implements Client.

@@ -51,7 +51,8 @@ func TestDigest_AcceptsTokensRecordedFromZooKeeper(t *testing.T) {
 	}
 }
 
-// login runs a login. It returns the user that the server has accepted, and the errors of both sides.
+// login runs a SASL exchange between a client and a server. It returns the authenticated user, and the errors of both
+// sides.
 func login(c Client, s Server) (user string, clientErr, serverErr error) {
 	var token []byte
 	for range 10 {
@@ -84,7 +85,7 @@ func TestDigest_AuthenticatesOnlyWithCorrectPassword(t *testing.T) {
 		users := func(user string) (Password, bool) { return Password(c.password), user == c.user }
 		user, clientErr, serverErr := login(NewDigestClient(c.user, Password(c.typed)), NewDigestServer(users))
 		if clientErr != nil || !errors.Is(serverErr, c.want) || c.want == nil && user != c.user {
-			t.Errorf("%s with %s for %s: %q, client %v, server %v", c.user, c.typed, c.password, user, clientErr, serverErr)
+			t.Errorf("user %s sends %s for the password %s: authenticated as %q, client error %v, server error %v; want server error %v", c.user, c.typed, c.password, user, clientErr, serverErr, c.want)
 		}
 	}
 }

@@ -68,7 +68,7 @@ const (
 func (r *refusal) prepare(err error, cs tls.ConnectionState) {
 	alert := alertFor(err)
 	switch {
-	case cs.DidResume: // after a resumption, the alert may not be the first encrypted record
+	case cs.DidResume: // keep the generic alert: in a resumed session, it may not be the first encrypted record
 	case cs.Version == tls.VersionTLS12:
 		r.record = []byte{recordAlert, 3, 3, 0, 2, levelFatal, alert}
 	case cs.CipherSuite == tls.TLS_AES_128_GCM_SHA256: // the suite that crypto/tls prefers

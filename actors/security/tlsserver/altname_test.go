@@ -19,8 +19,8 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestAltNames_MatchJava compares alternative names with those that X509Certificate.getSubjectAlternativeNames of
-// Java 17 returns for the same certificate. The file has them before the certificate.
+// TestAltNames_MatchJava compares subject alternative names with those that Java 17's
+// X509Certificate.getSubjectAlternativeNames returns. In the test data, the expected names precede the certificate.
 func TestAltNames_MatchJava(t *testing.T) {
 	data, err := os.ReadFile("testdata/altnames.pem")
 	if err != nil {
@@ -103,14 +103,10 @@ func TestListener_RejectsRevokedCertificate(t *testing.T) {
 	p.accept()
 	if c, err := p.dial(p.client(bad)); err == nil { // with TLS 1.3, the client gets the error when it reads
 		if _, err = c.Read(make([]byte, 1)); err == nil {
-			t.Error("a client with a revoked certificate is accepted")
+			t.Error("a client with a revoked certificate was accepted")
 		}
 	}
-	for end := time.Now().Add(10 * time.Second); p.counts.HandshakesFailed.Load() != 1; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no handshake has failed")
-		}
-	}
+	wait.Until(t, "one failed handshake is counted", func() bool { return p.counts.HandshakesFailed.Load() == 1 })
 }
 
 // TestVerifyAddress_HungDNSEndsWithHandshakeTimeout: a name server that does not answer delays a handshake only up to
@@ -130,9 +126,9 @@ func TestVerifyAddress_HungDNSEndsWithHandshakeTimeout(t *testing.T) {
 	leaf := certtest.NewCA(t, "ca").Issue(t, certtest.NamedTemplate("one", "client.example.com")).Certificate
 	passed := wait.Clock(t)
 	if policy.verifyAddress(late, leaf, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) == nil {
-		t.Error("a client whose name could not be checked is accepted")
+		t.Error("verifyAddress succeeded although the DNS lookup hung")
 	}
 	if passed() > 3*time.Second {
-		t.Error("the lookup goes on after the handshake's limit")
+		t.Error("the DNS lookup continued after the handshake timeout")
 	}
 }

@@ -18,7 +18,8 @@ import (
 	"troupe/wire"
 )
 
-// handshakeTime is the DetectTimeout for HTTPS clients. A whole handshake may take twice as long.
+// handshakeTime is how long an HTTPS client may take to start its TLS handshake. The whole handshake may take twice as
+// long.
 const handshakeTime = 5 * time.Second
 
 // AdminTLS has the admin server's TLS configuration, and verifies its callers' certificates.
@@ -73,7 +74,7 @@ func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remot
 	case o.clients.verify(ctx, cs, o.clients.own.Current(), remote) != nil:
 		return nil, o.need
 	}
-	ids, _ = o.clients.identities(cs) // the error only explains a fallback to the subject
+	ids, _ = o.clients.identities(cs) // the error is informational: it says why the subject is used instead of an alternative name
 	return ids, true
 }
 

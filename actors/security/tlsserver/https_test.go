@@ -14,9 +14,9 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// TestHTTPS_ReloadLogNamesAdminCertificates: the log says which certificates were read again, since those for ZooKeeper
-// clients are others.
-func TestHTTPS_ReloadLogNamesAdminCertificates(t *testing.T) {
+// TestHTTPS_LogsReloadOfAdminCertificates: the log line says that the admin server's certificates were reloaded, to
+// tell them from those of the client port.
+func TestHTTPS_LogsReloadOfAdminCertificates(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	renew := func() {
 		certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.NamedTemplate("admin", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
@@ -51,6 +51,6 @@ func TestHTTPS_ReloadLogNamesAdminCertificates(t *testing.T) {
 		<-done
 	}
 	if said := log.String(); !strings.Contains(said, "the admin server's certificates were read again") {
-		t.Errorf("the log says %q", said)
+		t.Errorf("log = %q, want a line about reloading the admin server's certificates", said)
 	}
 }

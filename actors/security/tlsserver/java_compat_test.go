@@ -38,6 +38,6 @@ func TestListener_AcceptsCertificateInTrustStoreLikeJava(t *testing.T) {
 		return err
 	}
 	if err := come(p, old); err != nil {
-		t.Errorf("an expired certificate that is in the trust store: %v", err)
+		t.Errorf("an expired certificate that is itself in the trust store was rejected: %v", err)
 	}
 }

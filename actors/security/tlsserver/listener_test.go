@@ -19,6 +19,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/telemetry/disconnects"
@@ -102,7 +103,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 		}
 		server := p.accept().(*Conn)
 		if ids := fmt.Sprint(server.Identities()); ids != "[{x509 CN=one}]" {
-			t.Errorf("the client's identities are %s", ids)
+			t.Errorf("client identities = %s, want [{x509 CN=one}]", ids)
 		}
 		r := rand.New(rand.NewPCG(1, 2))
 		sent := make([]byte, 1<<20)
@@ -130,7 +131,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			got = append(got, buf[:n]...)
 		}
 		if !bytes.Equal(got, sent) || !server.HasNoBufferedData() {
-			t.Errorf("%s: the same %t, quiet %t", tls.VersionName(version), bytes.Equal(got, sent), server.HasNoBufferedData())
+			t.Errorf("%s: data intact = %t, HasNoBufferedData = %t; want both true", tls.VersionName(version), bytes.Equal(got, sent), server.HasNoBufferedData())
 		}
 		go func() {
 			for rest := sent; len(rest) > 0; rest = rest[min(len(rest), 50_000):] {
@@ -198,11 +199,7 @@ func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), c.refuse) {
 				t.Errorf("got %v, want %s", err, c.refuse)
 			}
-			for end := time.Now().Add(10 * time.Second); p.counts.HandshakesFailed.Load() == 0; time.Sleep(time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatal("the failed handshake is not counted")
-				}
-			}
+			wait.Until(t, "the failed handshake is counted", func() bool { return p.counts.HandshakesFailed.Load() != 0 })
 		})
 	}
 }
@@ -214,7 +211,7 @@ func TestListener_UnifiedPortAcceptsTLSAndPlaintext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := p.accept().(*Conn); !ok {
-		t.Error("a client with TLS counts as one without")
+		t.Error("a TLS client was accepted as a plaintext connection")
 	}
 	plain, err := net.Dial("tcp", p.ln.Addr().String())
 	if err != nil {
@@ -264,12 +261,13 @@ func TestListener_HandshakeFloodDoesNotEvictOtherClients(t *testing.T) {
 	p.ln.pending.mu.Lock()
 	defer p.ln.pending.mu.Unlock()
 	if n := p.ln.pending.open; n > limit {
-		t.Errorf("%d handshakes are under way", n)
+		t.Errorf("%d handshakes are in progress, want at most %d", n, limit)
 	}
 }
 
-// TestListener_EvictedHandshakeLeavesSignQueue: an evicted handshake stops waiting for its private key operation.
-func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
+// TestListener_EvictedHandshakeStopsWaitingForThePrivateKey: an evicted handshake stops waiting for its private key
+// operation.
+func TestListener_EvictedHandshakeStopsWaitingForThePrivateKey(t *testing.T) {
 	const limit = 5
 	p := open(t, false, func(s *Settings) { s.Handshakes = limit })
 	key, local := p.ln.policy.signQueue, netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -279,29 +277,23 @@ func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
 	key.mu.Unlock()
 	until := func(what string, holds func() bool) {
 		t.Helper()
-		for end := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+		wait.Until(t, what, func() bool {
 			key.mu.Lock()
-			ok := holds()
-			key.mu.Unlock()
-			if ok {
-				return
-			}
-			if time.Now().After(end) {
-				t.Fatalf("timed out waiting until %s", what)
-			}
-		}
+			defer key.mu.Unlock()
+			return holds()
+		})
 	}
 	settings := p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))
 	for i := range 4 * limit {
-		go func() { // each handshake is ended to make room, or ends with the listener
+		go func() { // each handshake is either evicted or aborted when the listener closes
 			if c, err := p.dial(settings); err == nil {
 				_ = c.Close()
 			}
 		}()
-		until("the key is not asked for", func() bool { return key.asked[local] == i+1 })
+		until("the handshake has requested a signature", func() bool { return key.asked[local] == i+1 })
 	}
-	until("handshakes that were ended still wait for the key", func() bool { return len(key.waiting) <= limit })
-	until("the handshakes that were ended are not counted", func() bool { return p.counts.HandshakesRefused.Load() == 3*limit })
+	until("the evicted handshakes have left the signing queue", func() bool { return len(key.waiting) <= limit })
+	until("the evicted handshakes are counted", func() bool { return p.counts.HandshakesRefused.Load() == 3*limit })
 	for range free {
 		key.done()
 	}
@@ -318,11 +310,11 @@ func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 	for range 3 * maxAddresses {
 		address = address.Next()
 		if key.take(over, address) == nil {
-			t.Fatal("a handshake that has ended gets a turn")
+			t.Fatal("a canceled handshake got a slot in the signing queue")
 		}
 	}
 	if len(key.asked) > maxAddresses+1 || key.asked[waits] != 7 {
-		t.Errorf("%d addresses are counted, and %d turns of the one that waits", len(key.asked), key.asked[waits])
+		t.Errorf("the queue tracks %d addresses and %d requests of the waiting one, want at most %d and 7", len(key.asked), key.asked[waits], maxAddresses+1)
 	}
 }
 
@@ -363,7 +355,7 @@ func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 	}
 	write([]byte("rubbish"))
 	if serial() != first {
-		t.Error("the certificate has changed, though the file is damaged")
+		t.Error("the certificate changed after a corrupt file was written, want the old one kept")
 	}
 	next := p.ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1"))
 	write(next.PEM(t))

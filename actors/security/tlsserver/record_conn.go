@@ -16,15 +16,15 @@ const (
 	keepSealed   = 256 << 10 // maximum size of a pooled buffer
 )
 
-// recordConn is the transport below TLS. Read returns at most one TLS record, so that crypto/tls never buffers part of
-// the next and the poller can tell whether data is pending. It holds no buffer while idle. After the handshake, it
-// buffers what TLS writes until release.
+// recordConn is the net.Conn underneath crypto/tls. Read returns at most one TLS record, so that crypto/tls never
+// buffers part of the next and the poller can tell whether data is pending. It holds no buffer while idle. After the
+// handshake, it buffers the ciphertext that crypto/tls writes, for the caller to send.
 type recordConn struct {
 	net.Conn
 	raw        syscall.RawConn
 	in         *[]byte
 	start, end int  // bounds of the unread data in the buffer
-	left       int  // bytes of the present record that TLS has not read yet
+	left       int  // bytes of the current TLS record that crypto/tls has not read yet
 	present    bool // non-blocking mode: Read returns only buffered data
 	refusal    *refusal
 
@@ -150,7 +150,7 @@ func (l *recordConn) hold() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holding = true
-	l.refusal = nil // drop the traffic secret
+	l.refusal = nil // the handshake is over, so forget the TLS secret that was kept for alerts
 }
 
 // release gives the buffered TLS output to the callback, and empties the buffer.

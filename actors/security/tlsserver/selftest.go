@@ -60,7 +60,7 @@ func Handshake(ctx context.Context, client, server *tls.Config) error {
 	}
 	dialed := tls.Client(c, client).HandshakeContext(ctx)
 	if dialed != nil {
-		_ = c.Close() // the reason is known, and the other side need not wait
+		_ = c.Close() // the client's handshake has failed, so unblock the server's side
 	}
 	return cmp.Or(dialed, <-accepted, c.Close(), ln.Close())
 }

@@ -21,8 +21,8 @@ type Settings struct {
 	Protocols [2]uint16
 	// Suites are the cipher suites that are allowed; nil for all that are safe.
 	Suites []uint16
-	// ClientNames requires that a client's certificate is for its address or, with ReverseLookup, for
-	// the name that the DNS has for that address.
+	// ClientNames enables hostname verification of client certificates: a certificate must match the client's IP
+	// address or, with ReverseLookup, its reverse DNS name.
 	ClientNames, ReverseLookup bool
 	// DetectTimeout is how long a client may be silent before its TLS handshake.
 	DetectTimeout time.Duration
@@ -31,7 +31,8 @@ type Settings struct {
 	SuperUser  string // the owner of the certificate with this identity has all permissions; "" for none
 	// CurrentSuperUser returns SuperUser as of the last reload; nil without reloads.
 	CurrentSuperUser func() string
-	// AltName says which name identifies the owner of a certificate. nil stands for the subject.
+	// AltName selects the subject alternative name that identifies a client. If it is nil, the certificate's subject
+	// does.
 	AltName *AltName
 }
 
@@ -44,7 +45,7 @@ func (s *Settings) superUser() string {
 
 // HTTPS has the TLS settings of the admin server. As in Apache ZooKeeper, it uses the quorum key and trust stores.
 type HTTPS struct {
-	Only                 bool // requests without TLS are not answered
+	Only                 bool // plain HTTP requests are rejected
 	NeedCert             bool // clients have to show a certificate that the trust store knows
 	KeyStore, TrustStore tlsstore.Store
 	Reload               bool // read the stores again when their files have changed

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestSubject_MatchesJava compares subjects with those that X500Principal.getName of Java 17 returns for the same
-// certificates. The file has each before its certificate.
+// TestSubject_MatchesJava compares subjects with those that Java 17's X500Principal.getName returns. In the test data,
+// each expected subject precedes its certificate.
 func TestSubject_MatchesJava(t *testing.T) {
 	data, err := os.ReadFile("testdata/subjects.pem")
 	if err != nil {
@@ -32,6 +32,6 @@ func TestSubject_MatchesJava(t *testing.T) {
 		n++
 	}
 	if n < 12 {
-		t.Errorf("only %d certificates were compared", n)
+		t.Errorf("only %d certificates were compared, want at least 12", n)
 	}
 }

@@ -11,7 +11,7 @@ func TestCheckPEM_RefusesTruncatedBlocks(t *testing.T) {
 	first := certtest.NewCA(t, "first").CertificatePEM()
 	whole := append(bytes.Clone(first), certtest.NewCA(t, "second").CertificatePEM()...)
 	for n := len(first); n <= len(whole); n++ {
-		complete := n == len(first) || n >= len(whole)-1 // the last byte is a line end
+		complete := n == len(first) || n >= len(whole)-1 // a block is complete even without its final newline
 		if err := checkPEM(whole[:n]); (err == nil) != complete {
 			t.Errorf("cut after %d of %d bytes: error = %v, want complete = %t", n, len(whole), err, complete)
 		}

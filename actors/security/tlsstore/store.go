@@ -27,7 +27,8 @@ type Store struct {
 	PasswordPath string
 	// Revocation selects the revocation checks for certificates that a CA in this trust store has issued.
 	Revocation revocation.Methods
-	// InUse is the registry to which Credentials.Register adds credentials with this key store; nil disables that.
+	// InUse is the server's registry of loaded certificates, which this key store joins for expiry monitoring and
+	// reloads. It may be nil.
 	InUse *InUse
 
 	strict bool // refuse a PEM file with an incomplete block
@@ -51,7 +52,7 @@ func (s Store) CACertificates() ([]*x509.Certificate, error) {
 	return openStore(s, keystore.ReadCACertificates, "ca.crt")
 }
 
-// openStore reads a store. inFolder are the file names to use if it is a directory.
+// openStore reads a key store or trust store. The last argument lists the files to read if the store is a directory.
 func openStore[T any](s Store, read func(data []byte, password string) ([]T, error), inFolder ...string) ([]T, error) {
 	password := string(s.Password)
 	if s.PasswordPath != "" {
@@ -79,7 +80,8 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// parts returns the files that make up the store. inFolder are the file names to use if it is a directory.
+// parts returns the paths of the files that make up the store. The arguments are the file names to use if the store is
+// a directory.
 func (s Store) parts(inFolder ...string) (paths []string) {
 	if s.KeyPath != "" {
 		paths = append(paths, s.KeyPath)

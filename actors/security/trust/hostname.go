@@ -27,9 +27,9 @@ type Resolver interface {
 	LookupAddr(ctx context.Context, address string) ([]string, error)
 }
 
-// VerifyHostOrAddress is VerifyHost by ZooKeeper's rules: the certificate may also be for one of the host's addresses
-// or, with reverse, for the reverse DNS name of one. That name must resolve back to the address, since its owner
-// controls the PTR record.
+// VerifyHostOrAddress verifies a certificate's host name by ZooKeeper's rules: it may match the host, one of the host's
+// IP addresses or, if reverse lookups are allowed, the reverse DNS name of an address. That name must resolve back to
+// the address, since whoever owns an address controls its PTR record.
 func VerifyHostOrAddress(ctx context.Context, dns Resolver, c *x509.Certificate, host string, reverse bool) error {
 	mismatch := VerifyHost(c, host)
 	if mismatch == nil {

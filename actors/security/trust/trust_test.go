@@ -42,7 +42,7 @@ func TestChains_MatchJavasVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		what    string
 		shown   []*certtest.Identity
-		refused string // "" if it is accepted
+		refused string // a substring of the expected error; "" if the chain is accepted
 	}{
 		{"in the store, and expired", []*certtest.Identity{own}, ""},
 		{"in the store, and for servers only", []*certtest.Identity{server}, ""},
@@ -86,7 +86,7 @@ func TestVerifyHost_MatchesAltNamesOrCommonName(t *testing.T) {
 		{certtest.NamedTemplate("*.example.com"), "example.com", false},
 		{certtest.NamedTemplate("127.0.0.1"), "127.0.0.1", true},
 		{certtest.NamedTemplate("localhost"), "127.0.0.1", false},
-		{certtest.NamedTemplate("zk1", "zk2"), "zk1", false}, // an alternative name counts alone
+		{certtest.NamedTemplate("zk1", "zk2"), "zk1", false}, // the common name is ignored if there is an alternative name
 		{certtest.NamedTemplate("zk1", "zk2"), "zk2", true},
 		{certtest.NamedTemplate(""), "localhost", false},
 	} {

@@ -85,7 +85,7 @@ func (l *Log) count(k key, now event) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
-		return true // the server is stopping, and few events follow
+		return true // after Close, log at once: the server is stopping, and few events follow
 	}
 	t := l.kept[k]
 	if t == nil && len(l.kept) >= l.max {

@@ -16,8 +16,9 @@ func from(address string, port int) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port))
 }
 
-// TestLog_OneLineForEachAddressAndReason: the first event of an interval has a line, and the next line counts the others.
-func TestLog_OneLineForEachAddressAndReason(t *testing.T) {
+// TestLog_RateLimitsToOneLinePerAddressAndReason: the first disconnect in an interval is logged at once, and the next
+// line counts the suppressed ones.
+func TestLog_RateLimitsToOneLinePerAddressAndReason(t *testing.T) {
 	var out logtest.Buffer
 	l := New(zerolog.New(&out))
 	for i := range 5 {
@@ -38,14 +39,14 @@ func TestLog_OneLineForEachAddressAndReason(t *testing.T) {
 	}
 	l.Add(from("10.0.0.1", 300), NewError("too long"))
 	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] == nil {
-		t.Errorf("after a line that stands for one event: %v", out.Entries(t)[4:])
+		t.Errorf("log after an interval with one event = %v, want one new line, and the address still tracked", out.Entries(t)[4:])
 	}
 	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] != nil {
-		t.Error("after an interval without events there is a line, or the address is not forgotten")
+		t.Error("after an interval without events, want no new line, and the address forgotten")
 	}
 	l.Close()
 	if got = out.Entries(t); len(got) != 6 || got[5]["client"] != "10.0.0.2:104" {
-		t.Errorf("at the end: %v", got[5:])
+		t.Errorf("log after Close = %v, want one line for 10.0.0.2:104", got[5:])
 	}
 }
 
@@ -58,7 +59,7 @@ func TestLog_FlushesAtEndOfInterval(t *testing.T) {
 	for range 10 {
 		l.Add(from("10.0.0.1", 1), NewError("too long"))
 	}
-	wait.Until(t, "all ten are told of, and forgotten", func() bool {
+	wait.Until(t, "all ten events are logged, and their address is forgotten", func() bool {
 		told := 0
 		for _, line := range out.Entries(t) {
 			more, _ := line["more_from_this_address"].(float64)
@@ -91,6 +92,6 @@ func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
 		told += 1 + int(more)
 	}
 	if told != many {
-		t.Errorf("%d of %d are told of", told, many)
+		t.Errorf("the log accounts for %d events, want %d", told, many)
 	}
 }

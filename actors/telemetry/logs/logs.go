@@ -79,7 +79,7 @@ func (c *Control) SetLevel(level zerolog.Level, duration time.Duration) {
 	timer = time.AfterFunc(duration, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.revert == timer { // otherwise the timer was replaced after it had fired
+		if c.revert == timer { // do nothing if a later SetLevel has replaced this timer
 			c.level.Store(int32(c.base))
 			c.revert, c.until = nil, time.Time{}
 		}

@@ -45,7 +45,7 @@ func (in *QuantileInterval) addNew(s *Summary, counts *[len(buckets{})]uint64) {
 		}
 		if now.window == last.window {
 			counts[i] += uint64(now.counts[i] - last.counts[i])
-		} else { // a new window has begun meanwhile
+		} else { // the histogram has rotated to a new window since the last call
 			counts[i] += uint64(last.window[i].Load()-last.counts[i]) + uint64(now.counts[i])
 		}
 	}

@@ -69,7 +69,7 @@ func NewRegistry() *Registry {
 // Latency measures durations.
 type Latency struct{ count, total, min, max, last atomic.Int64 } // in microseconds; min is stored plus 1, so that 0 means no value
 
-// Observe adds n requests that took d each.
+// Observe records n requests, each with the latency d.
 func (l *Latency) Observe(d time.Duration, n int) {
 	us := d.Microseconds()
 	l.count.Add(int64(n))

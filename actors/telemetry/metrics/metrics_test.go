@@ -67,22 +67,22 @@ func TestRegistry_TracksOpenConnections(t *testing.T) {
 	r.Latency.Observe(time.Second, 1, 0)
 	r.ResetConnections()
 	if c := list[0]; c.Received.Load() != 0 || c.Sent.Load() != 0 || c.Latency.Stats().Count != 0 || r.PacketsReceived.Load() != 7 {
-		t.Error("crst does not reset exactly the counters of connections")
+		t.Error("ResetConnections must reset the connections' counters, and not the server's")
 	}
 	r.ResetServer()
 	if r.PacketsReceived.Load() != 0 || r.PacketsSent.Load() != 0 || r.Latency.Stats().Count != 0 || r.Outstanding() != 40 {
-		t.Error("srst does not reset exactly the counters of the server")
+		t.Error("ResetServer must reset packet counts and latency, and not outstanding requests")
 	}
 	r.ObserveApplied(wire.MakeZxid(1, 2), 3)
 	if r.ObserveApplied(wire.MakeZxid(1, 4), 2); r.RecordsApplied.Load() != 5 || wire.Zxid(r.AppliedZxid.Load()) != wire.MakeZxid(1, 4) {
-		t.Error("applied is miscounted")
+		t.Error("after ObserveApplied, want RecordsApplied = 5 and AppliedZxid = 0x100000004")
 	}
 }
 
 func TestRegistry_TracksCurrentRole(t *testing.T) {
 	r := NewRegistry()
 	if r.Role() != "" || !r.RoleSince().IsZero() {
-		t.Errorf("at first: %q since %v", r.Role(), r.RoleSince())
+		t.Errorf("initial role = %q since %v, want none and the zero time", r.Role(), r.RoleSince())
 	}
 	before := time.Now()
 	r.SetRole("leader")
@@ -109,6 +109,6 @@ func TestSize_TracksLastMinMax(t *testing.T) {
 	r := NewRegistry()
 	r.Ensemble.ProposalSize.Observe(5)
 	if r.ResetServer(); stats(&r.Ensemble.ProposalSize) != [3]int64{-1, -1, -1} {
-		t.Error("srst does not reset it")
+		t.Error("ResetServer did not reset ProposalSize to -1")
 	}
 }

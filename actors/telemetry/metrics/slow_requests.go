@@ -23,7 +23,7 @@ func (s *SlowRequests) IsSlow(took time.Duration) bool {
 	return after > 0 && took >= time.Duration(after)
 }
 
-// ShouldLog reports whether a slow request should be logged. leftOut is how many were suppressed since the last one.
+// ShouldLog reports whether a slow request should be logged, and how many were suppressed since the last logged one.
 func (s *SlowRequests) ShouldLog(now time.Time) (tell bool, leftOut int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,12 +8,12 @@ import (
 func TestSlowRequests_LoggingIsRateLimited(t *testing.T) {
 	var s SlowRequests
 	if s.IsSlow(time.Hour) {
-		t.Error("a request counts as slow though there is no limit")
+		t.Error("IsSlow = true without a threshold, want false")
 	}
 	s.ThresholdNanos.Store(int64(time.Second))
 	s.MaxLogsPerMinute.Store(2)
 	if s.IsSlow(time.Second-1) || !s.IsSlow(time.Second) {
-		t.Error("the limit is not a second")
+		t.Error("IsSlow must be true from exactly one second on")
 	}
 	now := time.Now()
 	for i, want := range []struct {
@@ -25,6 +25,6 @@ func TestSlowRequests_LoggingIsRateLimited(t *testing.T) {
 		}
 	}
 	if tell, left := s.ShouldLog(now.Add(time.Minute)); !tell || left != 2 {
-		t.Errorf("a minute later: %v, %d left out", tell, left)
+		t.Errorf("ShouldLog a minute later = %v with %d suppressed, want true and 2", tell, left)
 	}
 }

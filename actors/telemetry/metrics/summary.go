@@ -78,7 +78,7 @@ const (
 	window = 5 * time.Minute
 )
 
-// buckets count values by size, up to about twelve days in microseconds.
+// buckets holds a histogram's counts. In microseconds, its range is about twelve days.
 type buckets [steps * 38]atomic.Uint32
 
 // histogram is a histogram over two windows, which rotate when it is read.
@@ -113,8 +113,8 @@ func middle(i int) float64 {
 	return (float64(i-shift*steps) + 0.5) * float64(int64(1)<<shift)
 }
 
-// quantiles is like quantilesOf for the values of the current and the previous time window. It first starts a new
-// window if the current one is over.
+// quantiles computes the requested quantiles over the current and the previous time window, and stores them in out. It
+// first starts a new window if the current one is over.
 func (p *histogram) quantiles(shares, out []float64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

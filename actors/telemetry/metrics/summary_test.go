@@ -34,17 +34,18 @@ func TestBucket_IsMonotonicWithBoundedError(t *testing.T) {
 	for v := int64(0); v < 1<<40; v += 1 + v/7 {
 		b := bucket(v)
 		if b < last || math.Abs(middle(b)-float64(v)) > float64(v)/steps {
-			t.Fatalf("%d is in bucket %d of about %v, behind bucket %d", v, b, middle(b), last)
+			t.Fatalf("value %d is in bucket %d with midpoint %v, want a midpoint near the value and a bucket from %d on", v, b, middle(b), last)
 		}
 		last = b
 	}
 	if b := bucket(math.MaxInt64); b != len(buckets{})-1 {
-		t.Errorf("the greatest value is in bucket %d", b)
+		t.Errorf("MaxInt64 is in bucket %d, want the last one", b)
 	}
 }
 
-// TestQuantiles_DropValuesAfterTwoWindows checks that quantiles ignore values older than two histogram windows.
-func TestQuantiles_DropValuesAfterTwoWindows(t *testing.T) {
+// TestQuantiles_IgnoreValuesOlderThanTwoTimeWindows checks that quantiles ignore values older than two histogram
+// windows.
+func TestQuantiles_IgnoreValuesOlderThanTwoTimeWindows(t *testing.T) {
 	p, out := newHistogram(), []float64{0}
 	at := func(later time.Duration) float64 {
 		out[0] = math.NaN()
@@ -53,9 +54,9 @@ func TestQuantiles_DropValuesAfterTwoWindows(t *testing.T) {
 	}
 	p.now.Load()[bucket(9)].Add(1)
 	if at(0) != 9 || at(window) != 9 || at(window-1) != 9 {
-		t.Error("a value is forgotten too early")
+		t.Error("a value was dropped from the quantiles before two windows had passed")
 	}
 	if got := at(window); !math.IsNaN(got) {
-		t.Errorf("an old value still counts: %v", got)
+		t.Errorf("quantile after two windows = %v, want NaN", got)
 	}
 }

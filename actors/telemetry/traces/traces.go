@@ -32,7 +32,7 @@ type Exporter struct {
 // Options configure an Exporter.
 type Options struct {
 	Endpoint string // URL of the collector; the default path is /v1/traces
-	Server   string // identifies this server
+	Server   string // the name of this server in exported traces
 	Version  string
 	Failed   func(error) // called when traces could not be sent
 }

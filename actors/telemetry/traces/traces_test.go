@@ -43,7 +43,7 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 	}
 	about := (<-got).ResourceSpans[0]
 	if !strings.Contains(about.Resource.String(), `"service.name"`) || !strings.Contains(about.Resource.String(), `"orders"`) {
-		t.Errorf("the service is %v", about.Resource)
+		t.Errorf("resource = %v, want the service.name \"orders\"", about.Resource)
 	}
 	spans := about.ScopeSpans[0].Spans
 	took := map[string]time.Duration{}
@@ -51,11 +51,11 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 		took[s.Name] = time.Duration(s.EndTimeUnixNano - s.StartTimeUnixNano)
 		for _, a := range s.Attributes {
 			if text := a.Value.GetStringValue(); a.Key == "zookeeper.path" && (len(text) > 2*maxPath || !strings.HasPrefix(text, "/a\n<b>?é")) {
-				t.Errorf("the path is %q", text)
+				t.Errorf("path attribute = %q, want it truncated and valid UTF-8", text)
 			}
 		}
 		if within := string(s.ParentSpanId) == "\x00\x00\x00\x00\x00\x00\x03\x00"; within != (s.Name == "setData") || s.TraceId[0] != 1 || s.TraceId[1] != 2 {
-			t.Errorf("%s has the parent %x in the trace %x", s.Name, s.ParentSpanId, s.TraceId)
+			t.Errorf("span %s has parent %x in trace %x, want the client's trace, and the client's span as the parent of setData only", s.Name, s.ParentSpanId, s.TraceId)
 		}
 	}
 	for name, want := range map[string]time.Duration{"setData": 9, "until logged": 5, "until applied": 3, "until answered": 1} {

@@ -137,8 +137,9 @@ func auth(with string) Frame {
 	return Frame{Request: &wire.Auth{Scheme: "digest", Auth: []byte(with)}}
 }
 
-// TestConn_ResumeIsValidatedByTreeAndLeader covers reconnecting to a session, for each verdict of the tree and each answer of the leader.
-func TestConn_ResumeIsValidatedByTreeAndLeader(t *testing.T) {
+// TestConn_SessionResumeIsValidatedLocallyAndByTheLeader covers reconnecting to a session, for each verdict of the tree
+// and each answer of the leader.
+func TestConn_SessionResumeIsValidatedLocallyAndByTheLeader(t *testing.T) {
 	const gone = responder.ConnectVerdict(-1) // an answer of the leader: the session has ended
 	const none = "session 0 for 0 ms"
 	for _, c := range []struct {
@@ -228,9 +229,9 @@ func TestConn_LargeWritesAreProposedAfterTheirDryRun(t *testing.T) {
 	r.expect("order 5")
 }
 
-// TestConn_DropsRequestsBehindAFatalOne: if a request closes the connection, the requests pipelined behind it are
-// dropped.
-func TestConn_DropsRequestsBehindAFatalOne(t *testing.T) {
+// TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection: if a request closes the connection, the requests
+// pipelined behind it are dropped.
+func TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection(t *testing.T) {
 	for _, c := range []struct {
 		last   Frame
 		closed bool // the connection closes only after the tree actor has sent its last reply

@@ -22,7 +22,7 @@ func TestPauseWrites_HoldsWritesForTheNextLeader(t *testing.T) {
 	r.expect("tree 4 after 2 as 1", "order 3")
 }
 
-func TestPauseWrites_RepeatsAPassedDryRunWithTheNextLeader(t *testing.T) {
+func TestPauseWrites_RepeatsLargeWriteDryRunAfterLeaderChange(t *testing.T) {
 	r := serving(t)
 	r.ask(1, large)
 	r.PauseWrites()

@@ -16,7 +16,7 @@ func TestLinearizable_PipelinedReadsShareOneBarrier(t *testing.T) {
 	r.expect("tree 2 after 1 4 after 2 as 1", "order 3")
 }
 
-func TestLinearizable_ReadThatArrivesDuringABarrierGetsItsOwn(t *testing.T) {
+func TestLinearizable_ReadDoesNotShareABarrierAlreadyInFlight(t *testing.T) {
 	r := linearizable(t)
 	r.ask(1, read)
 	r.ask(2, read)

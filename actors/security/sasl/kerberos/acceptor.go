@@ -27,7 +27,7 @@ import (
 //	to the client's choice  with nothing: authentication is complete
 type acceptor struct {
 	service *Service
-	web     bool // the client speaks HTTP
+	web     bool // the ticket came by HTTP (SPNEGO), not by SASL
 	state   int
 	user    string
 	context context
@@ -49,7 +49,7 @@ var offer = []byte{noLayer, 1, 0, 0}
 // Step implements sasl.Server.
 func (a *acceptor) Step(token []byte) (answer sasl.StepResult, err error) {
 	defer func() {
-		if p := recover(); p != nil { // the library does not check all lengths and lists in a token
+		if p := recover(); p != nil { // gokrb5 may panic on a malformed token
 			answer, err = sasl.StepResult{}, fmt.Errorf("%w: %v", sasl.ErrMalformed, p)
 		}
 	}()
@@ -88,7 +88,7 @@ func (a *acceptor) onTicket(token []byte) (sasl.StepResult, error) {
 	return sasl.StepResult{Token: proof}, err
 }
 
-// accept verifies the ticket in a token, and sets the user and the context.
+// accept verifies the Kerberos ticket in a token, and records the authenticated user and the security context.
 func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 	body, err := unframe(token, apReq)
 	if err != nil {

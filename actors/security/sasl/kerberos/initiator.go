@@ -53,7 +53,7 @@ func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 	return nil, true, nil
 }
 
-// show returns the AP-REQ token with the ticket.
+// show returns the AP-REQ token that presents the Kerberos ticket to the server.
 func (i *initiator) show() ([]byte, error) {
 	proof, err := types.NewAuthenticator(i.realm, i.client)
 	if err != nil {

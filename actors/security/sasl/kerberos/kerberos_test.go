@@ -124,7 +124,7 @@ func TestLogin_RejectsReplayedToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a, err := s.NewSASLServer().Step(token); !errors.Is(err, errTicket) {
-		t.Errorf("the second time: %+v %v", a, err)
+		t.Errorf("replayed token: Step = %+v, %v; want errTicket", a, err)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestOpen_RejectsUnusableKeytab(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Open(path, service+"@"+realm, sasl.Names{}); err == nil {
-		t.Error("a file that is no keytab is accepted")
+		t.Error("Open accepted a file that is not a keytab")
 	}
 }
 
@@ -286,6 +286,6 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		}
 	}
 	if _, err := s.NewSASLServer().Step(ticket("HTTP/localhost")); err == nil {
-		t.Error("the clients' port takes a ticket for HTTP")
+		t.Error("SASL on the client port accepted a ticket for the HTTP service")
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"troupe/actors/security/sasl"
 )
 
-// TestKeyTab_TruncatedFileLeaksNoKeys: wherever a keytab ends too early, the errors of server and client show none of
-// its keys.
+// TestKeyTab_TruncatedFileLeaksNoKeys truncates a keytab at every length, and checks that no error message contains a
+// key.
 func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 	path, keys := keyFile(t, service)
 	whole, err := os.ReadFile(path)
@@ -39,7 +39,7 @@ func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 		}
 	}
 	if refused < len(whole) {
-		t.Errorf("only %d refusals for %d lengths", refused, len(whole))
+		t.Errorf("got %d errors for %d truncated keytabs, want at least one each", refused, len(whole))
 	}
 }
 

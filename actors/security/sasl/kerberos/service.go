@@ -62,7 +62,7 @@ func (s *Service) load() (*keytab.Keytab, error) {
 	case err == nil && s.keys != nil && unchanged(s.file, info):
 		return s.keys, nil
 	case errors.Is(err, fs.ErrNotExist) && s.keys != nil:
-		return s.keys, nil // the file is being replaced
+		return s.keys, nil // the keytab is being replaced, so keep the loaded keys
 	case err != nil:
 		return nil, err
 	}
@@ -90,14 +90,15 @@ func (s *Service) NewSASLServer() sasl.Server { return &acceptor{service: s} }
 // be replayed at the admin server.
 var seen replayCache
 
-// verify decrypts the ticket of a client, and returns the client's principal. web says that the client speaks HTTP.
+// verify decrypts a client's Kerberos ticket, and returns the client's principal. The boolean argument is true for an
+// HTTP client.
 func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 	key, err := s.decryptionKey(&req.Ticket, web)
 	if err != nil {
 		return "", err
 	}
-	// Like Java, ignore the addresses in a ticket, since NAT and proxies change them: pass one of them to the library
-	// as the client's.
+	// Like Java, ignore the client addresses in a ticket, since NAT and proxies change them. gokrb5 always checks them,
+	// so it is given an address from the ticket itself.
 	var from types.HostAddress
 	if listed := req.Ticket.DecryptedEncPart.CAddr; len(listed) > 0 {
 		from = listed[0]
