@@ -45,8 +45,8 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	}
 }
 
-// TestPlan_MatchesEarlierReleases: a seed yields the same faults as in earlier releases.
-func TestPlan_MatchesEarlierReleases(t *testing.T) {
+// TestPlan_SeedYieldsSameFaultsAsEarlierReleases: a seed yields the same faults as in earlier releases.
+func TestPlan_SeedYieldsSameFaultsAsEarlierReleases(t *testing.T) {
 	steps := plan(1, Defaults().Faults, time.Hour)
 	const want = "1bcbf1395417e66eaf1af044553246bc425027e7732da1ca705064460ba06635"
 	if sum := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, steps))); sum != want {
@@ -127,9 +127,9 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	}
 }
 
-// TestComparison_ShowsMedianAndMax: the table shows the median and the maximum, over all runs, of each run's longest
-// outage and recovery time.
-func TestComparison_ShowsMedianAndMax(t *testing.T) {
+// TestComparison_ShowsMedianAndMaxOutageAcrossRuns: the table shows the median and the maximum, over all runs, of each
+// run's longest outage and recovery time.
+func TestComparison_ShowsMedianAndMaxOutageAcrossRuns(t *testing.T) {
 	run := func(target string, gap float64) *Report {
 		return &Report{Target: target, Rows: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
 	}

@@ -134,7 +134,7 @@ func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
 	}
 }
 
-func TestFromSweep_OmitsThroughputAtAFixedRate(t *testing.T) {
+func TestFromSweep_OmitsThroughputChartsForFixedRateLoad(t *testing.T) {
 	r := madeUp([]string{load.Troupe}, []int{1, 3}, []int{0, 100})
 	r.Settings.Rate = 2000
 	for _, c := range FromSweep(r) {

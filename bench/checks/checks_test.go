@@ -125,9 +125,9 @@ func TestWrites_DetectsEveryInjectedError(t *testing.T) {
 	}
 }
 
-// TestWrites_MatchesLogAsOfRestorePoint: a tree restored to the zxid of request 3 passes CheckWrites if the request log
-// is cut off at that point, and fails if the log is cut off earlier or later.
-func TestWrites_MatchesLogAsOfRestorePoint(t *testing.T) {
+// TestWrites_RestoredTreeMatchesRequestLogUpToRestorePoint: a tree restored to the zxid of request 3 passes CheckWrites
+// if the request log is cut off at that point, and fails if the log is cut off earlier or later.
+func TestWrites_RestoredTreeMatchesRequestLogUpToRestorePoint(t *testing.T) {
 	a, truth := sampleLog()
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}
 	for ms, fits := range map[time.Duration]bool{2900: false, 3100: true, 4400: true, 4600: false} {

@@ -18,7 +18,8 @@ import (
 // token matches a token of EDN, Clojure's data format, in which commas count as whitespace.
 var token = regexp.MustCompile(`[][{}]|"[^"]*"|[^][{}", \n]+`)
 
-// readEDN reads values until a bracket is closed: maps, vectors, strings, keywords (with their colon), integers and nil.
+// readEDN reads values until a bracket is closed: maps, vectors, strings, keywords (with their colon), integers and
+// nil.
 func readEDN(t *testing.T, tokens *[]string) (all []any) {
 	t.Helper()
 	for len(*tokens) > 0 {
@@ -119,9 +120,9 @@ var listAppend = porcupine.Model{
 	},
 }
 
-// TestJepsenFiles_AreReadableAndAgreeWithChecks: the exported histories are valid input for Jepsen's checkers, and pass
-// or fail just as the recorded run does.
-func TestJepsenFiles_AreReadableAndAgreeWithChecks(t *testing.T) {
+// TestJepsenFiles_ExportedHistoriesParseAndGiveSameVerdict: the exported histories are valid input for Jepsen's
+// checkers, and pass or fail just as the recorded run does.
+func TestJepsenFiles_ExportedHistoriesParseAndGiveSameVerdict(t *testing.T) {
 	for _, c := range []struct {
 		spoil            func(*RunRecord)
 		registers, lists bool

@@ -33,8 +33,8 @@ func TestRequestBody_EncodesScriptTokens(t *testing.T) {
 	}
 }
 
-// TestBody_MatchesWireEncoder checks that tokens encode a request to the same bytes as package wire.
-func TestBody_MatchesWireEncoder(t *testing.T) {
+// TestBody_ScriptTokensEncodeLikeRealRequests checks that tokens encode a request to the same bytes as package wire.
+func TestBody_ScriptTokensEncodeLikeRealRequests(t *testing.T) {
 	var e wire.Encoder
 	e.EncodeRequest(&wire.Multi{Ops: []wire.Request{
 		&wire.Create{Kind: wire.OpCreate, Path: "/a", Data: []byte("x"), ACL: wire.OpenACL, Mode: wire.ModeEphemeral},
@@ -58,8 +58,8 @@ func TestParseStep_RefusesMalformedSteps(t *testing.T) {
 	}
 }
 
-// TestScripts_RoundTripThroughText checks that formatting a parsed script, or a single step, reproduces it.
-func TestScripts_RoundTripThroughText(t *testing.T) {
+// TestScripts_SurviveFormattingAndParsing checks that formatting a parsed script, or a single step, reproduces it.
+func TestScripts_SurviveFormattingAndParsing(t *testing.T) {
 	for _, s := range scripts(t) {
 		again, err := ParseScript(s.Text())
 		if err != nil || again.Text() != s.Text() {

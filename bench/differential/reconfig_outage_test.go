@@ -16,9 +16,10 @@ import (
 
 var pauses = flag.Int("pauses", 0, "so many changes of the servers to measure how long writes stand still")
 
-// TestReconfig_Pause prints the write outage while a server leaves or joins, for Troupe and for Apache ZooKeeper. Each
-// server has a client that writes continuously. The outage is the longest time without a reply at any remaining server.
-func TestReconfig_Pause(t *testing.T) {
+// TestReconfig_ReportsWriteOutageOfTroupeAndApache prints the write outage while a server leaves or joins, for Troupe
+// and for Apache ZooKeeper. Each server has a client that writes continuously. The outage is the longest time without a
+// reply at any remaining server.
+func TestReconfig_ReportsWriteOutageOfTroupeAndApache(t *testing.T) {
 	if *pauses == 0 {
 		t.Skip("-pauses says how many changes to measure")
 	}

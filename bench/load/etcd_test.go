@@ -36,7 +36,7 @@ func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
 	}
 }
 
-func TestRun_RefusesAWorkloadThatEtcdLacks(t *testing.T) {
+func TestRun_RefusesWorkloadUnsupportedByEtcd(t *testing.T) {
 	o := brief(t, load.Etcd)
 	o.Workloads = []load.Workload{load.GetChildren}
 	if _, err := load.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "not getChildren") {

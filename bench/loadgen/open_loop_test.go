@@ -102,9 +102,9 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	}
 }
 
-// TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst: all sessions send equally many requests at each interval,
+// TestOpenLoop_BurstsAreSplitEvenlyAcrossSessions: all sessions send equally many requests at each interval,
 // and latencies count from its beginning.
-func TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst(t *testing.T) {
+func TestOpenLoop_BurstsAreSplitEvenlyAcrossSessions(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)

@@ -48,8 +48,9 @@ func TestMeasure_CountsLostSessions(t *testing.T) {
 	}
 }
 
-// TestMeasure_AllowsEmptyScriptWithoutWarmup: without a warm-up, a script may end at once, however late the run first checks it.
-func TestMeasure_AllowsEmptyScriptWithoutWarmup(t *testing.T) {
+// TestMeasure_SucceedsWithNoRequestsAndNoWarmup: without a warm-up, a script may end at once, however late the run
+// first checks it.
+func TestMeasure_SucceedsWithNoRequestsAndNoWarmup(t *testing.T) {
 	for range 100 {
 		c := &workers{sessions: make([]*session, 1), ended: make(chan error, 1)}
 		c.ended <- nil

@@ -63,7 +63,7 @@ func TestFit_RecoversPerOperationCosts(t *testing.T) {
 	}
 }
 
-func TestFit_RefusesIncompleteSweeps(t *testing.T) {
+func TestFit_RefusesIncompleteBenchmarkResults(t *testing.T) {
 	for name, r := range map[string]*sweep.Report{"one size": made(truth, 3), "no leader": made(truth, 1, 3), "no ensemble": made(truth, 1)} {
 		if name == "no leader" {
 			r.Sizes[1].Rows[0].Targets[0].Median.LeaderCPU = 0
@@ -77,7 +77,7 @@ func TestFit_RefusesIncompleteSweeps(t *testing.T) {
 	}
 }
 
-func TestLinearFit_HasNoNegativeCosts(t *testing.T) {
+func TestLinearFit_NeverReturnsNegativeSlopeOrIntercept(t *testing.T) {
 	for name, l := range map[string]line{"falling": {[]float64{1, 2}, []float64{4, 2}}, "from below 0": {[]float64{1, 2}, []float64{1, 4}}, "one point": {[]float64{1}, []float64{7}}} {
 		if at0, slope := l.fit(); at0 < 0 || slope < 0 || at0+slope == 0 {
 			t.Errorf("%s: got %v, %v; want a non-negative, non-zero line", name, at0, slope)

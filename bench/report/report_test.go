@@ -48,7 +48,7 @@ func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
 	}
 }
 
-func TestPercentile_PicksRankedValue(t *testing.T) {
+func TestPercentile_ReturnsValueAtRank(t *testing.T) {
 	for percent, want := range map[int]float64{0: 1, 49: 2, 50: 3, 99: 4, 100: 4} {
 		if got := Percentile([]float64{4, 1, 3, 2}, percent); got != want {
 			t.Errorf("%d %%: %v, want %v", percent, got, want)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestInterleave_ReversesEveryOtherRoundAndStopsAtAnError(t *testing.T) {
+func TestInterleave_AlternatesTargetOrderAndStopsOnError(t *testing.T) {
 	o, failed := Defaults(nil, 4), errors.New("failed")
 	var got []int
 	err := o.Interleave(3, func(round, target int) error {

@@ -50,9 +50,9 @@ func TestRow_ReportsWhetherMedianMeetsPerformanceTarget(t *testing.T) {
 	}
 }
 
-// TestLock_MeasurementLastsUntilLockIsAcquiredOnce: the measurement is extended until some client has acquired the
+// TestLock_BenchmarkWaitsForFirstAcquisition: the measurement is extended until some client has acquired the
 // lock.
-func TestLock_MeasurementLastsUntilLockIsAcquiredOnce(t *testing.T) {
+func TestLock_BenchmarkWaitsForFirstAcquisition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l lock
 		time.AfterFunc(3*time.Second, func() { l.handed.Add(2) })
@@ -89,7 +89,8 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	}
 }
 
-// TestRun_MeasuresScenariosOnRealServers runs some scenarios with real servers and small sizes. It makes no assertion about timings.
+// TestRun_MeasuresScenariosOnRealServers runs some scenarios with real servers and small sizes. It makes no assertion
+// about timings.
 func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")

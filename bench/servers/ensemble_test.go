@@ -105,8 +105,8 @@ func TestEnsemble_WritesConfigAndMyidPerServer(t *testing.T) {
 	}
 }
 
-// TestSpec_EnsembleInheritsAllFields checks that ServerSpec.Ensemble copies every field of the ServerSpec.
-func TestSpec_EnsembleInheritsAllFields(t *testing.T) {
+// TestSpec_EnsembleSpecCopiesAllServerSpecFields checks that ServerSpec.Ensemble copies every field of the ServerSpec.
+func TestSpec_EnsembleSpecCopiesAllServerSpecFields(t *testing.T) {
 	one := ServerSpec{Kind: Apache, Dir: "/d", Config: []string{"a=1"}, Binary: "java", Args: []string{"-x"}, Env: []string{"A=1"},
 		ClassPath: "zookeeper.jar", JVMHeap: "1g"}
 	want := EnsembleSpec{Kind: Apache, Dir: "/d", Servers: 3, Config: one.Config, Binary: "java", Args: one.Args, Env: one.Env,

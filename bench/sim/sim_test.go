@@ -240,9 +240,9 @@ func TestSim_RecordsWithGapsAreRefused(t *testing.T) {
 	}
 }
 
-// TestSim_KeeperRequestsMatchTheModel: ClickHouse Keeper's requests give the same results as a model, alone and in
-// multis.
-func TestSim_KeeperRequestsMatchTheModel(t *testing.T) {
+// TestSim_ClickHouseRequestsMatchReferenceModel: ClickHouse Keeper's requests give the same results as a model, alone
+// and in multis.
+func TestSim_ClickHouseRequestsMatchReferenceModel(t *testing.T) {
 	if sum := runScenario(t, ClickHouse, "TROUPE_SIM_UPGRADES"); sum.KeeperWrites == 0 {
 		t.Errorf("no Keeper write was applied: %+v", sum)
 	}

@@ -82,7 +82,8 @@ func TestCleanup_LeaksNoGoroutinePortOrFile(t *testing.T) {
 	}
 }
 
-// TestServer_KillAndRestoreKeepDataAndSessions: a single server comes back at its port with its data, and the client keeps its session.
+// TestServer_KillAndRestoreKeepDataAndSessions: a single server comes back at its port with its data, and the client
+// keeps its session.
 func TestServer_KillAndRestoreKeepDataAndSessions(t *testing.T) {
 	t.Parallel()
 	server := zktest.Start(t)
@@ -206,9 +207,9 @@ func TestCluster_PausedLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-// TestCluster_AdvanceExpiresOnlyWhatIsDue: sessions and TTL znodes survive until their timeout has been reached, and
-// successive calls of Advance add up.
-func TestCluster_AdvanceExpiresOnlyWhatIsDue(t *testing.T) {
+// TestCluster_AdvanceExpiresOnlyTimedOutSessionsAndZnodes: sessions and TTL znodes survive until their timeout has been
+// reached, and successive calls of Advance add up.
+func TestCluster_AdvanceExpiresOnlyTimedOutSessionsAndZnodes(t *testing.T) {
 	t.Parallel()
 	ensemble := zktest.Ensemble(t, 3)
 	follower := ensemble.Servers[0]

@@ -140,9 +140,9 @@ func (w *simulation) observation() *TreeSnapshot {
 	return o
 }
 
-// TestCheck_AcceptsCorrectRounds: Check reports no violations for a correct round, and finds the true state of each
-// worker's subtree.
-func TestCheck_AcceptsCorrectRounds(t *testing.T) {
+// TestCheck_AcceptsCorrectCrashRecovery: Check reports no violations for a correct round, and finds the true state of
+// each worker's subtree.
+func TestCheck_AcceptsCorrectCrashRecovery(t *testing.T) {
 	t.Parallel()
 	carriedOut := 0
 	for seed := range uint64(30) {

@@ -43,9 +43,9 @@ func dial(t *testing.T, valueSize int) (c *client.Conn, dir string) {
 	return c, dir
 }
 
-// TestServer_RepliesAreAsLargeAsARealServers: the baseline's replies are as large as a real server's, and a write is in
+// TestServer_NoOpRepliesHaveRealisticSizes: the baseline's replies are as large as a real server's, and a write is in
 // the journal by the time it is answered.
-func TestServer_RepliesAreAsLargeAsARealServers(t *testing.T) {
+func TestServer_NoOpRepliesHaveRealisticSizes(t *testing.T) {
 	t.Parallel()
 	c, dir := dial(t, 1000)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -66,7 +66,8 @@ func asClickHouse(t *testing.T, addr string) *client.Conn {
 	return c
 }
 
-// keeperReconfig sends the bytes of clickhouse-keeper-client's reconfig, which has empty strings where ZooKeeper's clients send null.
+// keeperReconfig sends the bytes of clickhouse-keeper-client's reconfig, which has empty strings where ZooKeeper's
+// clients send null.
 func keeperReconfig(addr, joining, leaving string) (members string, err error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -105,7 +106,7 @@ func keeperReconfig(addr, joining, leaving string) (members string, err error) {
 	return string(reply[wire.ReplyHeaderSize+4 : len(reply)-wire.StatSize]), nil
 }
 
-func TestRunbook_SingleServerAnswersKeepersProbes(t *testing.T) {
+func TestRunbook_StandaloneServerAnswersKeeperHealthProbes(t *testing.T) {
 	t.Parallel()
 	k := startKeeper(t, 1, []int{9234}, "<four_letter_word_allow_list>ruok,conf</four_letter_word_allow_list>")
 	if members, _, err := asClickHouse(t, k.addr).Get(wait.Context(t), "/keeper/config", false); string(members) != "server.1=127.0.0.1:9234;participant;1" {

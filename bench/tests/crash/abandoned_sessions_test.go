@@ -99,9 +99,9 @@ func (a *abandoned) close(ctx context.Context, addr string) error {
 	return errors.Join(err, conn.Close(ctx))
 }
 
-// TestAbandonedSession_CheckDetectsWrongEphemerals tests the harness: its check must report an abandoned session's
-// ephemeral that is in a wrong state.
-func TestAbandonedSession_CheckDetectsWrongEphemerals(t *testing.T) {
+// TestAbandonedSession_CheckerDetectsLostOrChangedEphemerals tests the harness: its check must report an abandoned
+// session's ephemeral that is in a wrong state.
+func TestAbandonedSession_CheckerDetectsLostOrChangedEphemerals(t *testing.T) {
 	there := clients.Node{Data: "/abandoned/a", Stat: wire.Stat{Czxid: 7, EphemeralOwner: 3}}
 	for name, c := range map[string]struct {
 		long, gone bool

@@ -35,7 +35,7 @@ func (c *cluster) repairByHand(s *servers.Server) {
 	}
 }
 
-func TestRepair_StopsAfterThreeAttemptsAndKeepsOneQuarantine(t *testing.T) {
+func TestRepair_GivesUpAfterThreeAttemptsAndKeepsLatestQuarantine(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
 	s := c.servers[0]

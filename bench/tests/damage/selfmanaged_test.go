@@ -63,7 +63,7 @@ func TestRepair_SelfManagedMemberRejoins(t *testing.T) {
 	}
 }
 
-func TestRepair_WaitingMemberWithoutAnIDContinuesAfterManualRepair(t *testing.T) {
+func TestRepair_MemberThatLostItsIDRejoinsAfterManualRepair(t *testing.T) {
 	t.Parallel()
 	c := newSelfManaged(t)
 	s := c.servers[0]

@@ -13,9 +13,9 @@ import (
 	"troupe/wire/client"
 )
 
-// TestLeak_OnlyConnectionLeakingWatchesOrEphemeralsIsRefused lets one connection add watches or ephemerals until the
+// TestLeak_RefusesOnlyTheClientThatLeaksWatchesOrEphemerals lets one connection add watches or ephemerals until the
 // server refuses it.
-func TestLeak_OnlyConnectionLeakingWatchesOrEphemeralsIsRefused(t *testing.T) {
+func TestLeak_RefusesOnlyTheClientThatLeaksWatchesOrEphemerals(t *testing.T) {
 	const limit = 128 // memory limit, in MiB
 	padding := strings.Repeat("x", 400)
 	for resource, leak := range map[string]func(path string) wire.Request{

@@ -186,9 +186,10 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 	t.Setenv("LD_PRELOAD", "")
 }
 
-// TestKerberos_IgnoresKeyVersionAliasAndAddresses: a ticket is accepted if the server's key decrypts it, whatever its
-// key version, service name or client addresses. With TROUPE_LONG, the same is verified on Apache ZooKeeper.
-func TestKerberos_IgnoresKeyVersionAliasAndAddresses(t *testing.T) {
+// TestKerberos_AcceptsTicketWithOtherKeyVersionAliasOrAddress: a ticket is accepted if the server's key decrypts it,
+// whatever its key version, service name or client addresses. With TROUPE_LONG, the same is verified on Apache
+// ZooKeeper.
+func TestKerberos_AcceptsTicketWithOtherKeyVersionAliasOrAddress(t *testing.T) {
 	t.Parallel()
 	k := startKDC(t, "EXAMPLE.COM", "zookeeper/localhost", "alice")
 	for _, p := range []string{"zookeeper/localhost", "zookeeper/alias"} { // with this salt type, both principals get the same key

@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-func TestTop_HidesUsersAndPathsFromTheUnauthorized(t *testing.T) {
+func TestTop_HidesUsersAndPathsFromUnauthorizedCallers(t *testing.T) {
 	s := start(t, 1, func(c *config.Config) { c.Fairness.Weights = fair.Rules{"alice": 2} })[0]
 	c := connect(t, s)
 	own := []wire.ACL{{Perms: wire.PermAll, ID: alicesDigest}}

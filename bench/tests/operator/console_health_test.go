@@ -70,8 +70,8 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	}
 }
 
-// TestConsole_ShowsLearnerOutsideTheMembership: every server's console shows a learner that follows the leader but is not in
-// the membership.
+// TestConsole_ShowsLearnerOutsideTheMembership: every server's console shows a learner that follows the leader but is
+// not in the membership.
 func TestConsole_ShowsLearnerOutsideTheMembership(t *testing.T) {
 	change := func(c *config.Config) { c.Reconfig, c.QuorumSecret = true, config.Secret("a secret of all servers") }
 	all := start(t, 3, change)
@@ -134,7 +134,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 	}
 }
 
-func TestConsole_ShowsALocksQueueAndItsHolder(t *testing.T) {
+func TestConsole_ShowsLockHolderAndWaiters(t *testing.T) {
 	s := start(t, 1, nil)[0]
 	holder, waiter := connect(t, s), connect(t, s)
 	if _, err := holder.Create(t.Context(), "/lock", nil, wire.OpenACL, wire.ModePersistent); err != nil {

@@ -151,9 +151,9 @@ func fitsAPhone(t *testing.T, b *browser) {
 	}
 }
 
-// TestConsole_PictureForTheManual takes the README's screenshot of an ensemble under load. It runs only if TROUPE_PICTURES names a
-// directory, and takes some minutes.
-func TestConsole_PictureForTheManual(t *testing.T) {
+// TestConsole_TakesPictureForTheManual takes the README's screenshot of an ensemble under load. It runs only if
+// TROUPE_PICTURES names a directory, and takes some minutes.
+func TestConsole_TakesPictureForTheManual(t *testing.T) {
 	if os.Getenv("TROUPE_PICTURES") == "" {
 		t.Skip("TROUPE_PICTURES names no folder")
 	}

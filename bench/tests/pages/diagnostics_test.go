@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDiagnostics_RunAsPrintedUnderLoad(t *testing.T) {
+func TestDiagnostics_DocumentedCommandsWorkUnderLoad(t *testing.T) {
 	t.Parallel()
 	profile := commandsOf(t, "diagnostics", "## Profile a server with pprof")
 	heap := profile[strings.LastIndex(profile, "curl"):]

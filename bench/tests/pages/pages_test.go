@@ -25,8 +25,8 @@ troupe start zoo.cfg
 troupe cli create /jobs first
 `
 
-// systemctl replaces systemd, which runs only as PID 1 of a booted machine. It validates a timer and its service, and runs the
-// service's command once.
+// systemctl replaces systemd, which runs only as PID 1 of a booted machine. It validates a timer and its service, and
+// runs the service's command once.
 const systemctl = `#!/bin/sh -e
 [ "$1 $2" = "enable --now" ]
 systemd-analyze verify /etc/systemd/system/$3
@@ -35,7 +35,7 @@ service=/etc/systemd/system/${3%.timer}.service
 su "$(sed -n 's/^User=//p' $service)" -s /bin/sh -c "$(sed -n 's/^ExecStart=//p' $service)"
 `
 
-func TestBackups_NightlyBackupAndRestoreRunAsPrinted(t *testing.T) {
+func TestBackups_DocumentedNightlyBackupAndRestoreWork(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, plain+commandsOf(t, "backups", "## Nightly backups")+`
 su troupe -s /bin/sh -c "$(sed -n 's/^[0-9 *]*troupe *//p' /etc/cron.d/troupe-backup | sed 's/>.*//')"
@@ -46,7 +46,7 @@ troupe cli get /jobs
 	says(t, out, "systemd accepts troupe-nightly.timer", "data at zxid", "nothing was written since", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")
 }
 
-func TestBackups_SubtreeRestoreAndImportRunAsPrinted(t *testing.T) {
+func TestBackups_DocumentedSubtreeRestoreAndImportWork(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, plain+`
 troupe cli create -p /app/config kept
@@ -62,13 +62,13 @@ troupe cli get /copy/config
 	says(t, out, "recorded digests match", "To undo the deletion of /app", "Applied: 2 created", "app.yaml has 2 znodes", "Dry run", "Applied: 2 created", "kept")
 }
 
-func TestTroubleshooting_FirstCommandsReportAHealthyServer(t *testing.T) {
+func TestTroubleshooting_DocumentedCommandsReportAHealthyServer(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, plain+commandsOf(t, "troubleshooting", "# Troubleshooting"), nil)
 	says(t, out, "Mode: standalone", "[+] leader: ok", "ready", "A server would start with it.")
 }
 
-func TestTroubleshooting_ListedFilesAreSafeToDelete(t *testing.T) {
+func TestTroubleshooting_FilesDocumentedAsDeletableAreSafeToDelete(t *testing.T) {
 	t.Parallel()
 	rows := regexp.MustCompile("(?m)^\\| (`.*`) \\|").FindAllStringSubmatch(below(t, "troubleshooting", "## The disk is full"), -1)
 	if len(rows) < 3 {

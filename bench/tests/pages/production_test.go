@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// threeMachines creates the machines zk1 to zk3 on a bridge. Each has its own network, host name and directories, which a
-// sleeping process keeps alive.
+// threeMachines creates the machines zk1 to zk3 on a bridge. Each has its own network, host name and directories, which
+// a sleeping process keeps alive.
 const threeMachines = `mount -t tmpfs none /run
 mount -t tmpfs none /var/log
 mkdir /var/log/troupe
@@ -47,7 +47,8 @@ while [ $# -gt 1 ]; do
 done
 `
 
-// fakeUnitStart runs the ExecStart line of a packaged unit, and waits until the service is up, as systemd does for Type=notify.
+// fakeUnitStart runs the ExecStart line of a packaged unit, and waits until the service is up, as systemd does for
+// Type=notify.
 const fakeUnitStart = `#!/bin/sh -e
 [ "$1 $2" = "enable --now" ]
 unit=/usr/bin/$3.service
@@ -62,7 +63,7 @@ esac
 timeout 120 sh -c "until $up; do sleep 0.1; done" || { cat /var/log/troupe/*; exit 1; }
 `
 
-func TestProduction_DeploysThreeSecuredServersAsPrinted(t *testing.T) {
+func TestProduction_GuideDeploysThreeSecuredServers(t *testing.T) {
 	t.Parallel()
 	programs := map[string]string{"ssh": fakeSSH, "scp": fakeSCP, "systemctl": fakeUnitStart}
 	for _, unit := range []string{"troupe.service", "troupe-backup.service"} {
@@ -91,7 +92,7 @@ curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 	}
 }
 
-func TestQuickstart_RunsAsPrinted(t *testing.T) {
+func TestQuickstart_DocumentedCommandsWork(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, commandsOf(t, "quickstart", "## Run a standalone server"), nil)
 	says(t, out, "Mode: standalone", "Created /greeting", "\nhello\n", "STOPPED")

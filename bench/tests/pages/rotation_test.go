@@ -41,7 +41,7 @@ func wantCleanReloads(t *testing.T, out string) {
 	}
 }
 
-func TestRotation_QuorumSecretAndPasswordsRunAsPrintedUnderLoad(t *testing.T) {
+func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T) {
 	t.Parallel()
 	const port, passwords = ":2181", "## Rotate a SASL password"
 	secret, password := stepsOf(t, "rotation", "## Rotate the quorum secret", 4), stepsOf(t, "rotation", passwords, 3)
@@ -72,7 +72,7 @@ func TestRotation_QuorumSecretAndPasswordsRunAsPrintedUnderLoad(t *testing.T) {
 		"troupe cli --server zk1 create /private x ip:192.0.2.1:r\n"+oldOnesFail, nil))
 }
 
-func TestRotation_CertificatesAndCARunAsPrintedUnderLoad(t *testing.T) {
+func TestRotation_DocumentedCertificateAndCARotationWorksUnderLoad(t *testing.T) {
 	t.Parallel()
 	const port = ":2281"
 	ca, renew := stepsOf(t, "rotation", "## Replace the CA", 5), commandsOf(t, "rotation", "## Renew a certificate")
@@ -129,7 +129,7 @@ kinit -c /run/tickets -k -t /run/app.keytab app
 kvno -c /run/tickets zookeeper/zk1.example.com zookeeper/zk2.example.com zookeeper/zk3.example.com
 `
 
-func TestRotation_KeytabRunsAsPrintedUnderLoad(t *testing.T) {
+func TestRotation_DocumentedKeytabRotationWorksUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"krb5kdc", "kadmin.local", "kinit"} {
 		if _, err := exec.LookPath(program); err != nil {

@@ -44,8 +44,8 @@ func (e *ensemble) inAnyOrder(which ...int) {
 	}
 }
 
-// TestBootstrap_WipedMajorityServesNoEmptyTree: two of three servers have lost their disks, and all start at once. No server serves an
-// empty tree. After trustEmptyServers, the third server's data are served.
+// TestBootstrap_WipedMajorityServesNoEmptyTree: two of three servers have lost their disks, and all start at once. No
+// server serves an empty tree. After trustEmptyServers, the third server's data are served.
 func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 	t.Parallel()
 	trusting := map[int]bool{}
@@ -89,8 +89,8 @@ func hurried(spec mesh.Spec) mesh.Spec {
 	return spec
 }
 
-// TestBootstrap_NewServersWaitForStandaloneData: a standalone server is grown to three. The two new servers start first, and have to wait for
-// its data.
+// TestBootstrap_NewServersWaitForStandaloneData: a standalone server is grown to three. The two new servers start
+// first, and have to wait for its data.
 func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	t.Parallel()
 	ports, err := servers.FreePorts(3)
@@ -173,7 +173,7 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
-	e.until("server 1 repeats it after a restart", waitTimeout, func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
+	e.until("server 1 repeats its warning after a restart", waitTimeout, func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
 	e.begin(2)
 	for i := range 3 {
 		e.says(i, clusterIDMismatch)

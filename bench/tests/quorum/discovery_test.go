@@ -117,7 +117,7 @@ func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 		m.up()
 		m.lists(2, at...)
 	}
-	m.stop(2) // this server moves last, so the others can learn its new address only from the server itself
+	m.stop(2) // this server is left out of DNS, so the others must learn its new address from the server itself
 	m.at[2] = "127.0.0.24"
 	m.show(m.at[:2]...)
 	m.up()
@@ -126,8 +126,9 @@ func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 	m.speaksAsSelfManaged()
 }
 
-// TestDiscovery_StoresNamesAndRestartsWithoutDNS uses discovery names with different ports, and no ensemble.address.
-func TestDiscovery_StoresNamesAndRestartsWithoutDNS(t *testing.T) {
+// TestDiscovery_StoresHostNamesAndRestartsWithoutDNS uses discovery names with different ports, and no
+// ensemble.address.
+func TestDiscovery_StoresHostNamesAndRestartsWithoutDNS(t *testing.T) {
 	t.Parallel()
 	m := manage(t, 4)
 	var names []string

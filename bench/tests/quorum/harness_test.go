@@ -206,7 +206,7 @@ func (e *ensemble) never(what string, d time.Duration, happens func() bool) {
 	e.Helper()
 	for deadline := time.Now().Add(d); time.Now().Before(deadline); time.Sleep(interval) {
 		if happens() {
-			e.Fatalf("this must not happen: %s", what)
+			e.Fatalf("unexpected event: %s", what)
 		}
 	}
 }
@@ -272,7 +272,7 @@ func lost(err error) bool {
 // persist retries an operation while it fails with a connection loss.
 func (e *ensemble) persist(do func() error) {
 	e.Helper()
-	e.until("it is done", waitTimeout, func() bool {
+	e.until("the operation completes without a connection loss", waitTimeout, func() bool {
 		err := do()
 		if !lost(err) {
 			require.NoError(e.T, err)
@@ -293,7 +293,8 @@ func (e *ensemble) use(server int, do func(*client.Conn) error) {
 	})
 }
 
-// creating returns a function that creates a znode with its path as its data. It may be called again after an answer was lost.
+// creating returns a function that creates a znode with its path as its data. It may be called again after an answer
+// was lost.
 func (e *ensemble) creating(path string, mode wire.CreateMode) func(client.API) error {
 	tries := 0
 	return func(c client.API) error {
@@ -321,7 +322,7 @@ func (e *ensemble) dial(server int, o client.Options) (*client.Conn, error) {
 // it expired.
 func (e *ensemble) resume(conn *client.Conn, server int) (resumed *client.Conn, err error) {
 	e.Helper()
-	e.until("a server answers a session that comes back", waitTimeout, func() bool {
+	e.until("a server answers the session resumption", waitTimeout, func() bool {
 		resumed, err = e.dial(server, client.Options{Session: conn.SessionID(), Password: conn.Password(),
 			LastZxidSeen: conn.LastZxid(), SessionTimeout: conn.SessionTimeout()})
 		return err == nil || errors.Is(err, client.ErrSessionExpired)

@@ -11,7 +11,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestKill_MinorityUnderLoadLosesNoWrite kills and restarts leaders and followers, as many at once as the ensemble tolerates.
+// TestKill_MinorityUnderLoadLosesNoWrite kills and restarts leaders and followers, as many at once as the ensemble
+// tolerates.
 func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		if size > 3 && !servertest.LongEnabled() {
@@ -48,8 +49,8 @@ func (e *ensemble) victims(round, n int) []int {
 	return followers[:n]
 }
 
-// TestKill_AllServersLosesNoWrite kills all servers at once: what was acknowledged is there when they come back.
-func TestKill_AllServersLosesNoWrite(t *testing.T) {
+// TestKill_KillingAllServersLosesNoWrite kills all servers at once: what was acknowledged is there when they come back.
+func TestKill_KillingAllServersLosesNoWrite(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})

@@ -51,7 +51,7 @@ func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
 	lines := e.quorumLines(follower)
 	double := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return lines }})
 	double.exchangeID(0, follower)
-	e.until("its log tells of its first term", waitTimeout, func() bool { return e.elections(follower) > 0 })
+	e.until("the follower logs its first election", waitTimeout, func() bool { return e.elections(follower) > 0 })
 	was := e.elections(follower)
 	double.begin(0)
 	e.says(e.leader(), "is in use by another live server")
@@ -182,7 +182,8 @@ func TestSecret_MissingSecretIsRejected(t *testing.T) {
 	e.writable(1)
 }
 
-// TestTLS_UntrustedCertificateIsRejected: peers authenticate by certificates, and one with a certificate of another CA is rejected.
+// TestTLS_UntrustedCertificateIsRejected: peers authenticate by certificates, and one with a certificate of another CA
+// is rejected.
 func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -202,8 +203,8 @@ func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 	e.agree()
 }
 
-// TestTLS_AcceptsKeytoolSelfSignedCertificates: self-signed, expired certificates without subject alternative names work if every server trusts
-// all of them, as in ZooKeeper's guide.
+// TestTLS_AcceptsKeytoolSelfSignedCertificates: self-signed, expired certificates without subject alternative names
+// work if every server trusts all of them, as in ZooKeeper's guide.
 func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()

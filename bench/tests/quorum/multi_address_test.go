@@ -46,7 +46,7 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 	e.kill(victim)
 	l.more(20)
 	e.up(victim)
-	e.until("it observes", waitTimeout, func() bool { return e.mode(victim) == "observer" })
+	e.until("the server is an observer", waitTimeout, func() bool { return e.mode(victim) == "observer" })
 	l.end()
 	l.account(e.agree())
 }

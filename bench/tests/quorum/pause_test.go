@@ -16,8 +16,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestPause_LeaderIsReplacedAndRejoins: a leader that resumes after SIGSTOP finds a new leader and catches up. Its uncommitted proposals
-// are discarded.
+// TestPause_LeaderIsReplacedAndRejoins: a leader that resumes after SIGSTOP finds a new leader and catches up. Its
+// uncommitted proposals are discarded.
 func TestPause_LeaderIsReplacedAndRejoins(t *testing.T) {
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
@@ -78,9 +78,9 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 	return peak
 }
 
-// TestPause_FollowerDoesNotGrowLeaderMemory: while one follower is paused under full load, the others keep serving, and
-// the leader does not buffer the follower's backlog in memory.
-func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
+// TestPause_StalledFollowerDoesNotGrowLeaderMemory: while one follower is paused under full load, the others keep
+// serving, and the leader does not buffer the follower's backlog in memory.
+func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}}) // the quorum depends on the other follower, so the peer timeout is long
 	const bytes, most = 10 << 10, 100 << 20
@@ -111,8 +111,8 @@ func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	}
 }
 
-// TestPartition_IsolatedLeaderStepsDown silently partitions the leader in one direction and, with TROUPE_LONG, in the other and in both. The
-// others elect a new leader, the old one stops serving, and it rejoins afterwards.
+// TestPartition_IsolatedLeaderStepsDown silently partitions the leader in one direction and, with TROUPE_LONG, in the
+// other and in both. The others elect a new leader, the old one stops serving, and it rejoins afterwards.
 func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
@@ -138,7 +138,7 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 		leader := e.leader()
 		elections := e.elections(leader)
 		cut(leader)
-		e.until("another leads, alone", waitTimeout, func() bool {
+		e.until("another server is the only leader", waitTimeout, func() bool {
 			leading := e.ResponsiveInMode(e.ctx, "leader")
 			return len(leading) == 1 && leading[0] != leader
 		})
@@ -151,7 +151,8 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	l.account(e.agree())
 }
 
-// TestPartition_OneBrokenLinkIsTolerated: the ensemble serves although two of its three servers cannot reach each other.
+// TestPartition_OneBrokenLinkIsTolerated: the ensemble serves although two of its three servers cannot reach each
+// other.
 func TestPartition_OneBrokenLinkIsTolerated(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()

@@ -79,7 +79,7 @@ func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
 	m.speaksAsSelfManaged()
 }
 
-func TestRestore_PeersRejectSoleRestoredServerUntilRestoreIsUndone(t *testing.T) {
+func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0)
@@ -96,7 +96,7 @@ func TestRestore_PeersRejectSoleRestoredServerUntilRestoreIsUndone(t *testing.T)
 	m.lists(0, m.at...)
 }
 
-func TestRestore_SelfManagedOnEmptyDisks(t *testing.T) {
+func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	m, backup := withBackup(t)
@@ -110,7 +110,7 @@ func TestRestore_SelfManagedOnEmptyDisks(t *testing.T) {
 	}
 }
 
-func TestRestore_TestCopyNeverContactsProductionEnsemble(t *testing.T) {
+func TestRestore_RestoredCloneNeverContactsOriginalEnsemble(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	production, _ := withBackup(t)

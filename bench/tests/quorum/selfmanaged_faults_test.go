@@ -21,8 +21,8 @@ import (
 // These tests cover what happens to ensembles in containers: arbitrary start and stop orders, stale DNS, and volumes
 // that vanish or return.
 
-// TestSelfManaged_NewServersWaitForTheOriginalServer: one server is scaled to three, and dies before the new ones have reached it. They do not
-// bootstrap without it, despite ensemble.size=1.
+// TestSelfManaged_NewServersWaitForTheOriginalServer: one server is scaled to three, and dies before the new ones have
+// reached it. They do not bootstrap without it, despite ensemble.size=1.
 func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 1)
@@ -69,8 +69,8 @@ func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 	l.account(g.agree())
 }
 
-// TestSelfManaged_FormerMembersFormNoQuorum: four of five servers have left, and come back with their old disks while the fifth, which has
-// later writes, is down. They do not form a quorum by their stale membership.
+// TestSelfManaged_FormerMembersFormNoQuorum: four of five servers have left, and come back with their old disks while
+// the fifth, which has later writes, is down. They do not form a quorum by their stale membership.
 func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 5, 5)
@@ -91,8 +91,8 @@ func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 	}
 }
 
-// TestSelfManaged_WipedMajorityWaitsForOperator: two of three disks are wiped, and the third server starts last. The ensemble is unavailable
-// until the operator sets trustEmptyServers.
+// TestSelfManaged_WipedMajorityWaitsForOperator: two of three disks are wiped, and the third server starts last. The
+// ensemble is unavailable until the operator sets trustEmptyServers.
 func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
@@ -116,7 +116,8 @@ func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 	}
 }
 
-// TestSelfManaged_WipedServerJoinsWithNewID: a server that has lost its disk comes back as a new one, while the others serve.
+// TestSelfManaged_WipedServerJoinsWithNewID: a server that has lost its disk comes back as a new one, while the others
+// serve.
 func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
@@ -130,7 +131,7 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 		g.has(victim, 3, 0)
 		l.more(20)
 	}
-	g.until("the new server has the old one's place in the list", waitTimeout, func() bool {
+	g.until("the new server has replaced the old one in the membership", waitTimeout, func() bool {
 		list := g.list(0)
 		return strings.Contains(list, "server.4=") && strings.Count(list, "server.") == 3
 	})
@@ -138,8 +139,8 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 	l.account(g.agree())
 }
 
-// TestSelfManaged_SplitDNSFormsOneEnsemble: DNS first returns two disjoint halves of the servers, then all. Only one ensemble forms, with
-// three voters and an observer.
+// TestSelfManaged_SplitDNSFormsOneEnsemble: DNS first returns two disjoint halves of the servers, then all. Only one
+// ensemble forms, with three voters and an observer.
 func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
@@ -157,14 +158,14 @@ func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 	g.agree()
 }
 
-// TestSelfManaged_InterruptedBootstrapFormsOneEnsemble: all servers are killed as soon as the first has stored the membership, and that one's disk is
-// lost. Exactly one ensemble forms.
+// TestSelfManaged_InterruptedBootstrapFormsOneEnsemble: all servers are killed as soon as the first has stored the
+// membership, and that one's disk is lost. Exactly one ensemble forms.
 func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.begin()
 	first := -1
-	g.until("a server has its number", waitTimeout, func() bool {
+	g.until("a server has its id", waitTimeout, func() bool {
 		for i := range g.Servers {
 			text, _ := os.ReadFile(filepath.Join(g.Dir(i), "data", "troupe", "membership")) // the file may not exist yet
 			if strings.Contains(string(text), "server.1=") {
@@ -180,8 +181,8 @@ func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	g.agree()
 }
 
-// TestSelfManaged_UnreachableVoterIsReplaced: a DNS outage demotes nobody. A voter that is unreachable for long is demoted, and does not vote
-// if it returns during the next replacement.
+// TestSelfManaged_UnreachableVoterIsReplaced: a DNS outage demotes nobody. A voter that is unreachable for long is
+// demoted, and does not vote if it returns during the next replacement.
 func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
@@ -211,8 +212,8 @@ func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
 	l.account(g.agree())
 }
 
-// TestSelfManaged_ReinstallKeepsData: all servers stop, and restart together with two new ones. The data are kept, and all five
-// vote.
+// TestSelfManaged_ReinstallKeepsData: all servers stop, and restart together with two new ones. The data are kept, and
+// all five vote.
 func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -229,8 +230,8 @@ func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	}
 }
 
-// TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused: a server asks to leave while the autopilot is paused, and is restarted. It ends up a member, whether
-// or not the leader still applies the request.
+// TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused: a server asks to leave while the autopilot is
+// paused, and is restarted. It ends up a member, whether or not the leader still applies the request.
 func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -264,7 +265,7 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 	g.kill(leaving)
 	g.up(leaving)
 	run(g.command(leader, "ensemble", "resume"))
-	g.until("its disk has forgotten the wish", waitTimeout, func() bool {
+	g.until("the leave request is gone from the membership file", waitTimeout, func() bool {
 		text, err := os.ReadFile(filepath.Join(g.Dir(leaving), "data", "troupe", "membership"))
 		return err == nil && !strings.Contains(string(text), `"Leaving"`)
 	})

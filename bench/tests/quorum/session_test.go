@@ -88,8 +88,8 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 }
 
-// TestSession_PartitionedServerDisconnectsClients: a partitioned server disconnects its idle clients soon, regardless of their session timeout, and
-// they resume elsewhere.
+// TestSession_PartitionedServerDisconnectsClients: a partitioned server disconnects its idle clients soon, regardless
+// of their session timeout, and they resume elsewhere.
 func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
@@ -116,8 +116,8 @@ func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	}
 }
 
-// TestSession_SurvivesLeaderChange: idle sessions keep their ephemerals, watches and connections across a leader change.
-// Abandoned sessions expire, but not early.
+// TestSession_SurvivesLeaderChange: idle sessions keep their ephemerals, watches and connections across a leader
+// change. Abandoned sessions expire, but not early.
 func TestSession_SurvivesLeaderChange(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
@@ -155,7 +155,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 		}
 	}
 	<-orphan.Done()
-	e.until("what nobody came back to has expired", waitTimeout, func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
+	e.until("the abandoned sessions have expired", waitTimeout, func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
 	if took := time.Since(abandoned); took < sessionTimeout {
 		t.Errorf("the abandoned session expired after %v, want at least its timeout", took)
 	}
@@ -167,8 +167,8 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	}
 }
 
-// TestSession_SurvivesServerPauses: a session does not expire because the leader, or all servers, were paused for longer than its
-// timeout.
+// TestSession_SurvivesServerPauses: a session does not expire because the leader, or all servers, were paused for
+// longer than its timeout.
 func TestSession_SurvivesServerPauses(t *testing.T) {
 	const sessionTimeout = 6 * time.Second // long enough for the client to keep the session alive on a busy machine
 	const pause = sessionTimeout + time.Second
@@ -205,8 +205,8 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 	}
 }
 
-// TestSync_ReadSeesEarlierWrites: a read after a sync sees what another session wrote on another server before, every time, also
-// while leaders change.
+// TestSync_ReadSeesEarlierWrites: a read after a sync sees what another session wrote on another server before, every
+// time, also while leaders change.
 func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})

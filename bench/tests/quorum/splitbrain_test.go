@@ -73,7 +73,7 @@ func (e *ensemble) answers(url, text string) {
 	})
 }
 
-func TestSplitBrain_FormerSoleVoterYieldsToItsEnsemble(t *testing.T) {
+func TestSplitBrain_RolledBackSoleVoterRejoinsItsEnsemble(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range rollBacks {
 		t.Run(name, func(t *testing.T) {

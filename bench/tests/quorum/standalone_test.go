@@ -13,9 +13,9 @@ import (
 	"troupe/wire/client"
 )
 
-// TestStandalone_RefusesMemberDataUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses to
-// run standalone. It can run standalone on an export of its data, and then uses an epoch far above the ensemble's.
-func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
+// TestStandalone_RefusesEnsembleDataDirUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses
+// to run standalone. It can run standalone on an export of its data, and then uses an epoch far above the ensemble's.
+func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	e.put(0, mark)

@@ -85,9 +85,9 @@ func (h *newServers) unfollow(instead ...string) {
 	}
 }
 
-// TestLiveMigration_CopyWithoutCutoverDoesNotServe: servers that have copied data but not taken over refuse to serve once the
-// key follow is removed.
-func TestLiveMigration_CopyWithoutCutoverDoesNotServe(t *testing.T) {
+// TestLiveMigration_ServersRefuseToServeBeforeCutover: servers that have copied data but not taken over refuse to serve
+// once the key follow is removed.
+func TestLiveMigration_ServersRefuseToServeBeforeCutover(t *testing.T) {
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()

@@ -160,8 +160,9 @@ func (c *cluster) as(t *testing.T) {
 	}
 }
 
-// TestEnsemble_ImportServesNewestData: ZooKeeper's servers were killed one at a time, so that each has more data than the previous one.
-// Troupe's servers start in any order and serve all of it. An empty server forms no quorum with a stale one.
+// TestEnsemble_ImportServesNewestData: ZooKeeper's servers were killed one at a time, so that each has more data than
+// the previous one. Troupe's servers start in any order and serve all of it. An empty server forms no quorum with a
+// stale one.
 func TestEnsemble_ImportServesNewestData(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -249,9 +250,9 @@ func (c *cluster) leading() int {
 	})
 }
 
-// TestEnsemble_ImportConvergesOnUncommittedWrite: only the old leader has logged a write, which was never acknowledged. The others continue
-// without it, and the old leader converges on their data.
-func TestEnsemble_ImportConvergesOnUncommittedWrite(t *testing.T) {
+// TestEnsemble_ImportedServersAgreeOnUncommittedWrite: only the old leader has logged a write, which was never
+// acknowledged. The others continue without it, and the old leader converges on their data.
+func TestEnsemble_ImportedServersAgreeOnUncommittedWrite(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)

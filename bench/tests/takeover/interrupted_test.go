@@ -17,9 +17,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestTakeover_InterruptReportsTrueOutcome sends SIGINT at different moments. The command's message must be accurate: either the
-// takeover has stopped, or the command reports that it continues.
-func TestTakeover_InterruptReportsTrueOutcome(t *testing.T) {
+// TestTakeover_ReportsCorrectOutcomeAfterSIGINT sends SIGINT at different moments. The command's message must be
+// accurate: either the takeover has stopped, or the command reports that it continues.
+func TestTakeover_ReportsCorrectOutcomeAfterSIGINT(t *testing.T) {
 	t.Parallel()
 	moments := []time.Duration{30}
 	if servertest.LongEnabled() {

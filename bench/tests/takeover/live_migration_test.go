@@ -212,8 +212,8 @@ func (h *newServers) result(i int) (out string, err error) {
 	return out, err
 }
 
-// TestTakeover_ByClosedClientPorts migrates active clients after the old client ports have been closed.
-func TestTakeover_ByClosedClientPorts(t *testing.T) {
+// TestTakeover_MigratesLiveByClosedClientPorts migrates active clients after the old client ports have been closed.
+func TestTakeover_MigratesLiveByClosedClientPorts(t *testing.T) {
 	if os.Getenv("TROUPE_TAKEOVER") != "all" {
 		t.Skip("TROUPE_TAKEOVER=all restarts the old servers one by one")
 	}
@@ -252,9 +252,9 @@ func TestTakeover_ByClosedClientPorts(t *testing.T) {
 	l.verify(h.addresses()[1])
 }
 
-// TestTakeover_ByReconfiguration migrates by a reconfiguration of the old ensemble, with clients on both sides. The old
-// ensemble has one server unless TROUPE_LONG is set.
-func TestTakeover_ByReconfiguration(t *testing.T) {
+// TestTakeover_MigratesLiveByReconfiguringOldEnsemble migrates by a reconfiguration of the old ensemble, with clients
+// on both sides. The old ensemble has one server unless TROUPE_LONG is set.
+func TestTakeover_MigratesLiveByReconfiguringOldEnsemble(t *testing.T) {
 	t.Parallel()
 	size := 1
 	if servertest.LongEnabled() {
