@@ -47,6 +47,6 @@ func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
 		}
 	}
 	if !ChecksACLs([]peermsg.Setting{{Key: skipACLKey, Value: "no"}}) || ChecksACLs(nil) || ChecksACLs(mine) {
-		t.Error("ChecksACLs: want true only for a peer that sends skipACL=no")
+		t.Error("a peer must count as enforcing ACLs only if it sends skipACL=no")
 	}
 }

@@ -94,7 +94,8 @@ func (w *Words) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
 	return TreeStatsNeeded(name)
 }
 
-// TreeStatsNeeded is like Words.NeedsTreeStats, but ignores the whitelist.
+// TreeStatsNeeded reports whether a four-letter word needs the tree's statistics, and its session and watch lists. It
+// ignores the whitelist.
 func TreeStatsNeeded(name string) (wantsStats, wantsLists bool) {
 	n := table[name].needs
 	return n == treeStats || n == optionalTreeStats, n == lists

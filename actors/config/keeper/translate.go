@@ -191,7 +191,7 @@ func (t *translator) troupeKeys(s setting) {
 	}
 }
 
-// listValues appends all leaf elements below parent to Translation.Values.
+// listValues records all leaf elements below parent in the Translation.
 func (t *translator) listValues(parent setting) {
 	for _, c := range parent.Children {
 		if s := parent.child(c, c.Name); len(c.Children) > 0 {

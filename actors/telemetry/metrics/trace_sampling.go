@@ -94,5 +94,5 @@ func (t *TraceSampler) allowSlow(now time.Time) bool {
 	return t.slow <= slowTraces
 }
 
-// Export exports a request that Sample has selected.
+// Export exports the trace of a request that was selected by sampling.
 func (t *TraceSampler) Export(r TracedRequest) { (*t.export.Load())(r) }

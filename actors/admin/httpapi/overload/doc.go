@@ -2,7 +2,7 @@
 // requests arrive and however slow their clients are. It limits connections, concurrent handlers and the memory of
 // responses.
 //
-//	port -> acceptQueue -> connLimiter -> handler -> Pool computes the response -> the client reads it
+//	port -> acceptQueue -> connLimiter -> handler -> a worker computes the response -> the client reads it
 //
 // Slow connections are evicted when others need their slot. Health checks have priority.
 //

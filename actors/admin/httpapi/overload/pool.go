@@ -30,7 +30,7 @@ type job struct {
 	answer *answer // set before done is closed; nil if the handler panicked
 }
 
-// NewPool returns a Pool with atOnce workers.
+// NewPool returns a pool with the given number of workers.
 func NewPool(atOnce int) *Pool {
 	return &Pool{turns: make(chan struct{}, atOnce), queue: make(chan struct{}, maxQueued), next: make(map[string]*job)}
 }
