@@ -94,12 +94,12 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// automatic is the value of --network that selects network namespaces (LAN) if this machine allows them, and TCP
+// automatic is the value of --network that selects network namespaces if this machine allows them, and TCP
 // proxies otherwise.
 const automatic = "auto"
 
-// selectNetwork sets the network between the servers. For LAN it re-executes this binary in a network namespace, and
-// exits with that process's status.
+// selectNetwork sets the network between the servers. For network namespaces it re-executes this binary in a network
+// namespace, and exits with that process's status.
 func selectNetwork(cmd *cobra.Command, o *Options, n Network) error {
 	switch o.Network = n; n {
 	case Proxies, Loopback:

@@ -35,8 +35,7 @@ type Line struct {
 	Points    []Point
 }
 
-// Point is a data point. Low and High are its error bar, from the lowest and the highest run; both are 0 if it has no
-// error bar.
+// Point is a data point. Its error bar spans the lowest and the highest run; both ends are 0 if it has no error bar.
 type Point struct{ X, Y, Low, High float64 }
 
 // LineStyle says whether a line is solid, dashed or dotted.

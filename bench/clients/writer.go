@@ -143,7 +143,7 @@ func (w *Writer) ended(e Entry) {
 	}
 }
 
-// UsesOptionalACL reports whether an entry is a create with Options.OptionalACL.
+// UsesOptionalACL reports whether an entry is a create with the ACL that servers may reject.
 func (w *Writer) UsesOptionalACL(e Entry) bool {
 	c, ok := e.Request.(*wire.Create)
 	return ok && slices.Equal(c.ACL, w.o.OptionalACL)

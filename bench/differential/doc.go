@@ -16,7 +16,7 @@
 //
 // Intended differences are listed in intended_differences.go, and with their reasons on the manual's page of differences.
 //
-// Data flows one way: Script -> Step -> Target (connections to one server) -> frames -> lines -> comparison. Requests are
+// Data flows one way: Script -> steps -> Target (connections to one server) -> frames -> lines -> comparison. Requests are
 // built from typed tokens rather than by package wire, so that they can be malformed on purpose. Replies are decoded
 // and encoded again by package wire; bytes that do not survive the round trip are shown raw.
 package differential

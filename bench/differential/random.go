@@ -24,11 +24,11 @@ type Generator struct {
 // super is the superuser's connection. It keeps the tree from filling up with znodes that nobody else can delete.
 const super = "super"
 
-// SuperUserConfig is the zoo.cfg line that makes the Generator's super connection the super user.
+// SuperUserConfig is the zoo.cfg line that makes the random test's privileged connection the superuser.
 const SuperUserConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
-// NewGenerator returns a generator of random requests, which pipelines at most burst requests at a time. If many is
-// true, the requests are meant for an ensemble, otherwise for a standalone server.
+// NewGenerator returns a generator of random requests, which pipelines at most the given number of requests. If the
+// flag is true, the requests are meant for an ensemble, otherwise for a standalone server.
 func NewGenerator(seed uint64, burst int, many bool) *Generator {
 	return &Generator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{super, "a", "b", "c"}, ensemble: many,
 		burst: burst, open: make(map[string]bool), known: make(map[string]bool)}

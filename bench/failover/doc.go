@@ -6,7 +6,7 @@
 // writes have succeeded again for a while, the fault is repaired and the next round begins. Targets are measured
 // alternately.
 //
-//	writers (times of all writes) + fault -> Sample -> Series (median, worst) -> Report -> Markdown, JSON
+//	writers (times of all writes) + fault -> Sample -> samples per target (median, worst) -> Report -> Markdown, JSON
 //
 // The main result is the longest gap between two successful writes of any sessions after the fault. A single session
 // may have waited longer.

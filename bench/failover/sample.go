@@ -8,11 +8,11 @@ import (
 	"troupe/bench/report"
 )
 
-// Sample holds the results of injecting one fault once, with times in milliseconds. The windows before and after the
-// fault have the length Options.ComparisonWindow.
+// Sample holds the results of injecting one fault once, with times in milliseconds. Latencies are compared in two
+// windows of equal length, before and after the fault.
 type Sample struct {
-	// WriteGapMillis is the longest time between two successful writes after the fault. BaselineGapMillis is the same in the window before
-	// the fault, as a measure of the machine's noise.
+	// WriteGapMillis is the longest time between two successful writes after the fault. BaselineGapMillis is the same
+	// in the window before the fault, as a measure of the machine's noise.
 	WriteGapMillis    float64 `json:"gapMs"`
 	BaselineGapMillis float64 `json:"gapBeforeMs"`
 	// P99Before is the p99 latency of the writes that ended in the window before the fault. P99After is that of the
@@ -21,12 +21,12 @@ type Sample struct {
 	P99After  float64 `json:"p99AfterMs"`
 	// WritesPerSecond is successful writes per second in the window before the fault.
 	WritesPerSecond float64 `json:"writesPerSecond"`
-	// UnknownWrites counts failed writes that were sent to the faulty server, whose outcome is unknown. FailedWrites counts all other
-	// failed writes.
+	// UnknownWrites counts failed writes that were sent to the faulty server, whose outcome is unknown. FailedWrites
+	// counts all other failed writes.
 	UnknownWrites int `json:"lost"`
 	FailedWrites  int `json:"failed"`
-	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and MissedWrites is how many writes
-	// succeeded while it did not serve.
+	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and MissedWrites
+	// is how many writes succeeded while it did not serve.
 	StartupMillis float64 `json:"startMs,omitempty"`
 	MissedWrites  int     `json:"missed,omitempty"`
 }

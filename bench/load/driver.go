@@ -27,14 +27,14 @@ func NewLocalDriver(ctx context.Context, s *servers.Server, keys, value int) (*D
 	return r, err
 }
 
-// Measure performs one run with 10 sessions x 40 outstanding requests. lead is the duration of the warm-up, and long
-// that of the measurement. rate is the requests per second of an open loop; 0 selects a closed loop.
+// Measure performs one run with 10 sessions x 40 outstanding requests. The two durations are those of the warm-up and
+// of the measurement. rate is the requests per second of an open loop; 0 selects a closed loop.
 func (r *Driver) Measure(ctx context.Context, w Workload, rate float64, lead, long time.Duration) (Sample, error) {
 	return r.t.measure(ctx, run{Workload: w, Concurrency: warmShape, rate: rate, lead: lead, long: long})
 }
 
-// WaitIdle waits up to atMost until the server has used almost no CPU for two seconds. A server that is writing a large
-// checkpoint can pause for less than that.
+// WaitIdle waits, for at most the given time, until the server has used almost no CPU for two seconds. A server that is
+// writing a large checkpoint can pause for less than that.
 func (r *Driver) WaitIdle(ctx context.Context, atMost time.Duration) error {
 	return awaitIdle(ctx, []*target{r.t}, 2*time.Second, atMost)
 }

@@ -167,7 +167,7 @@ func stopClean(ctx context.Context, s *servers.Server) error {
 	return s.Stop(ctx)
 }
 
-// StableRSS waits until the resident memory is stable, but not for longer than atMost, and returns it in bytes.
+// StableRSS waits until the resident memory is stable, but not for longer than the given time, and returns it in bytes.
 func StableRSS(ctx context.Context, s *servers.Server, atMost time.Duration) (int64, error) {
 	ticker := time.NewTicker(atMost/40 + time.Millisecond)
 	defer ticker.Stop()

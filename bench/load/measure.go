@@ -29,8 +29,8 @@ type Sample struct {
 	ClientCPU float64 `json:"clientCPU"`
 	// LeaderCPU is the leader's part of ServerCPU; 0 for a standalone server.
 	LeaderCPU float64 `json:"leaderCPU"`
-	// Machine-wide counts per operation; 0 if unavailable. WireBytes is loopback traffic including headers. Flushes
-	// counts disk cache flushes.
+	// Machine-wide counts per operation, or 0 if unavailable: bytes of loopback traffic including headers, and disk
+	// cache flushes.
 	WireBytes float64 `json:"wireBytes"`
 	Flushes   float64 `json:"flushes"`
 	// ClientCores is how many cores the load generator kept busy.

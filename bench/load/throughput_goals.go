@@ -18,7 +18,7 @@ var aims = map[Workload]map[Concurrency][2]float64{
 
 const (
 	aimLarge = 2.0 // throughput goal, as a multiple of Apache's, on more than three servers
-	aimOther = 1.0 // throughput goal, as a multiple of Apache's, for workloads that aims does not list
+	aimOther = 1.0 // throughput goal, as a multiple of Apache's, for workloads without a goal of their own
 )
 
 func (r *Row) aim(servers int) float64 {
@@ -34,8 +34,8 @@ func (r *Row) aim(servers int) float64 {
 	return aim[1]
 }
 
-// TargetVerdict says whether the row has met its throughput target for this number of servers; "" if neither Apache nor the
-// baseline was measured.
+// TargetVerdict says whether the row has met its throughput target for this number of servers; "" if neither Apache nor
+// the baseline was measured.
 func (r *Row) TargetVerdict(servers int) string {
 	ratio, share, aim := r.Ratio(Troupe, Apache), r.Ratio(Troupe, NoOpBaseline), r.aim(servers)
 	switch {

@@ -1,11 +1,11 @@
 // Package loadgen is the load generator of all benchmarks.
 //
 //	OpenAll, Connect, CloseAll, RequestAll  open and close many clients, spread over the servers
-//	Run.Measure, Execute                    sessions that send scripts of requests, each with several outstanding
+//	Measure, Execute                        sessions that send scripts of requests, each with several outstanding
 //	StartWorkers, WorkerGroup               clients that repeat a function, which may send several requests
-//	KeyChooser, ValueGenerator, Tree                      the znodes and the data that requests use
+//	KeyChooser, ValueGenerator              the znodes and the data that requests use
 //
-// In Run.Measure, each session's requests, counters and histogram belong to the goroutine that reads its connection. In
+// In Measure, each session's requests, counters and histogram belong to the goroutine that reads its connection. In
 // an open loop, one pacer goroutine schedules the requests of all sessions, and a lock guards what it shares with the
 // readers.
 package loadgen

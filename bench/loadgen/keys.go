@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// KeyChooser draws random keys from 0 to N-1. All sessions may share it, each with its own random source.
+// KeyChooser draws random key indexes, counted from 0. All sessions may share it, each with its own random source.
 type KeyChooser struct {
 	N int
 	// upTo[i] is the chance that a key is at most i; nil if all keys have the same chance.

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	parents   = 200       // number of parent znodes over which a Tree is spread
+	parents   = 200       // number of parent znodes over which a tree is spread
 	fillers   = 10        // number of sessions that create a tree's znodes in parallel
 	noiseSize = 256 << 10 // bytes of random data from which values are sliced
 )

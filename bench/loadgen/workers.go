@@ -26,7 +26,7 @@ func ScriptOf(reqs []wire.Request) Script {
 	}
 }
 
-// Run holds the parameters of one measurement, in which each session sends the requests of a Script.
+// Run holds the parameters of one measurement, in which each session sends the requests from its own source.
 type Run struct {
 	Outstanding      int           // requests that each session keeps outstanding; the maximum in an open loop
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
@@ -107,7 +107,7 @@ type workers struct {
 }
 
 // session is a connection that keeps several requests outstanding. Only the goroutine that reads the
-// connection uses the fields below conn; in an open loop, pace.mu guards next.
+// connection uses the fields below conn; in an open loop, the schedule's mutex guards next.
 type session struct {
 	workers *workers
 	conn    *client.Conn
@@ -203,8 +203,8 @@ func multiError(r *client.Reply) error {
 	return err
 }
 
-// count adds an error to Run.Errors and returns nil, so that the run continues. Without that counter it returns the
-// error.
+// count adds an error to the run's error counter and returns nil, so that the run continues. Without that counter it
+// returns the error.
 func (c *workers) count(err error) error {
 	if err == nil || c.errors == nil {
 		return err

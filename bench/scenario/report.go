@@ -18,7 +18,7 @@ type Report struct {
 	Rows         []Row  `json:"rows"`
 }
 
-// Row is one metric of a scenario. Values holds its value in each round, by target.
+// Row holds one metric of a scenario: its value in each repetition, by target.
 type Row struct {
 	Scenario string               `json:"scenario"`
 	Name     string               `json:"name"`

@@ -17,7 +17,7 @@ type Summary struct {
 	records map[string]string // descriptions of the most recently committed records, by zxid
 }
 
-// summarize adds a line to the run's failure summary, if Options.Summary is set.
+// summarize adds a line to the run's failure summary, if the run keeps one.
 func (w *world) summarize(format string, args ...any) {
 	if s := w.o.Summary; s != nil {
 		s.lines = append(s.lines, fmt.Sprintf("%8.3f s  ", w.now.Seconds())+fmt.Sprintf(format, args...))
@@ -43,7 +43,7 @@ func (s *Summary) commit(n *node, r *schema.Record) {
 	s.records[r.Zxid.String()] = fmt.Sprintf("%v  %s, committed at %v, first applied by server %d", r.Zxid, what, n.w.now.Round(time.Millisecond), n.id)
 }
 
-// maxSummaryEvents is the maximum number of events in a Summary's text.
+// maxSummaryEvents is the maximum number of events in the text of a failure summary.
 const maxSummaryEvents = 8
 
 var zxids = regexp.MustCompile(`0x[0-9a-f]+`)

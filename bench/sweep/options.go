@@ -31,7 +31,7 @@ func Defaults() Options {
 
 const maxServers = 9
 
-// check validates the options, except for Load, which package load validates.
+// check validates the options, except for those that package load validates.
 func (o *Options) check() error {
 	var wrong []error
 	list := func(what string, values []int, low, high int) {
@@ -62,5 +62,5 @@ func (o *Options) size(servers int) load.Options {
 	return l
 }
 
-// connected returns the number of servers in Load.ExternalServers.
+// connected returns the number of servers that the options list as external.
 func (o *Options) connected() int { return 1 + strings.Count(o.Load.ExternalServers, ",") }

@@ -36,7 +36,7 @@ func marks(o *clients.Entry) []mark {
 	return all
 }
 
-// appendMark appends a mark for the request if it writes to a znode that all workers share.
+// appendMark appends an entry for the request if it writes to a znode that all workers share.
 func appendMark(all []mark, req wire.Request, body wire.Body, zxid wire.Zxid) []mark {
 	switch r := req.(type) {
 	case *wire.Create:

@@ -90,7 +90,8 @@ func (h *History) tail() string {
 	return b.String()
 }
 
-// applyAcknowledged applies the acknowledged requests to the model, compares the replies, and returns the unknown requests.
+// applyAcknowledged applies the acknowledged requests to the model, compares the replies, and returns the unknown
+// requests.
 func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.RequestLog) {
 	for i := range h.RequestLog {
 		o := &h.RequestLog[i]
@@ -143,7 +144,7 @@ func (t *trial) differ(format string, args ...any) {
 	t.all = append(t.all, difference{format, args})
 }
 
-// compare returns the differences between the server's tree and the trial's model. If there are none, the server may
+// compare returns the differences between the server's tree and the model. If there are none, the server may
 // have applied exactly the first k unanswered requests.
 func (t *trial) compare() []difference {
 	t.zxids = make([]wire.Zxid, t.k)

@@ -9,14 +9,15 @@ import (
 // Plan describes a large number of client sessions, and their watches. Session i first connects to server i modulo the
 // number of servers.
 type Plan struct {
-	Servers         []string
-	First, Sessions int // the sessions are numbered from First
-	Timeout         time.Duration
+	Servers  []string      `json:"servers"`
+	First    int           `json:"first"` // number of the first session
+	Sessions int           `json:"sessions"`
+	Timeout  time.Duration `json:"timeout"`
 
-	// The watched znodes form Groups groups, each below its own parent. Session i watches Watches znodes of group i
-	// modulo Groups.
-	Watches, Groups int
-	Exist           bool // the paths do not exist, and get exist watches instead of data watches
+	// The watched znodes form groups, each below its own parent. Sessions are assigned to the groups round robin.
+	Groups  int  `json:"groups"`
+	Watches int  `json:"watches"` // number of znodes that each session watches
+	Exist   bool `json:"exist"`   // the paths do not exist, and get exist watches instead of data watches
 }
 
 // WatchedRoot is the root of all watched znodes.
@@ -51,15 +52,15 @@ func source(session int) *net.TCPAddr {
 
 // Status counts what has happened to the sessions so far.
 type Status struct {
-	Ready      []int     // by server: sessions that are connected, with all of their watches registered
-	LastReady  time.Time // when a session last became ready
-	Reconnects int       // sessions that were resumed
-	Failures   int       // connections that could not be opened, or were lost
-	LastError  string    // the error of the latest such failure
-	Expired    int
-	Registered int // watches that a server has confirmed, including those registered again
-	Events     int // watches that have fired as expected
-	Unexpected int // events of the wrong type, or for a path that the session did not watch
+	Ready      []int     `json:"ready"`      // by server: sessions that are connected, with all of their watches registered
+	LastReady  time.Time `json:"lastReady"`  // when a session last became ready
+	Reconnects int       `json:"reconnects"` // sessions that were resumed
+	Failures   int       `json:"failures"`   // connections that could not be opened, or were lost
+	LastError  string    `json:"lastError"`  // the error of the latest such failure
+	Expired    int       `json:"expired"`
+	Registered int       `json:"registered"` // watches that a server has confirmed, including those registered again
+	Events     int       `json:"events"`     // watches that have fired as expected
+	Unexpected int       `json:"unexpected"` // events of the wrong type, or for a path that the session did not watch
 }
 
 // TotalReady returns the number of ready sessions on all servers.

@@ -12,11 +12,11 @@ import (
 type Spec struct {
 	// EnsembleSpec has the settings that all servers have in common.
 	servers.EnsembleSpec
-	// PerServerConfig, if not nil, returns extra zoo.cfg lines for the server with that index. They replace lines with the same
-	// key.
+	// PerServerConfig, if not nil, returns extra zoo.cfg lines for the server with that index. They replace lines with
+	// the same key.
 	PerServerConfig func(server int) []string
-	// Partitionable enables the methods Cut, Isolate and Heal. The servers then reach each other through proxies or, if
-	// LAN is not nil, over that network, where server.N is host N. Ensemble.Kill closes the LAN.
+	// Partitionable enables the methods that partition servers. The servers then reach each other through proxies or,
+	// if LAN is not nil, over that network, where server.N is host N. Ensemble.Kill closes the LAN.
 	Partitionable bool
 	LAN           *lan.LAN
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if

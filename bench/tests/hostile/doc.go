@@ -5,9 +5,9 @@
 // An attacker defines what is sent, on how many connections, how often it reconnects, whether it reads, and the
 // expected outcome. It never waits for a reply, so it sends the same bytes to any listener.
 //
-//	attacker --bytes--> troupe server <--sets and gets-- neighbour
+//	attacker --bytes--> troupe server <--sets and gets-- bystander
 //	attacker --bytes--> discarder, another process      (the latency baseline)
 //
-// TROUPE_HOSTILE=long runs the attacks at full size, and also measures the neighbour's p99: alternately while its own
+// TROUPE_HOSTILE=long runs the attacks at full size, and also measures the bystander's p99: alternately while its own
 // server is attacked, and while a server that discards everything is.
 package hostile
