@@ -68,37 +68,37 @@ func never(note string) func(*RunRecord) {
 }
 
 var spoilings = []mutation{
-	{"a server does not come back", "returns", func(e *RunRecord) { e.RecoveryErr, e.Trees = errors.New("server.1 does not serve"), nil }},
+	{"a server does not recover", "returns", func(e *RunRecord) { e.RecoveryErr, e.Trees = errors.New("server.1 does not serve"), nil }},
 	{"a session does not close", "returns", func(e *RunRecord) {
 		e.RecoveryErr, e.Trees, e.Sessions = errors.New("session 1 does not close"), nil, nil
 	}},
 
 	{"an actor fails", "sound", func(e *RunRecord) { e.LoggedBugs = append(e.LoggedBugs, "server.1: index out of range") }},
-	{"an actor fails before servers do not come back", "sound", func(e *RunRecord) { e.LoggedBugs, e.Trees = append(e.LoggedBugs, "server.1: nil map"), nil }},
+	{"an actor fails, and servers do not recover", "sound", func(e *RunRecord) { e.LoggedBugs, e.Trees = append(e.LoggedBugs, "server.1: nil map"), nil }},
 
-	{"a read behind a sync is stale", "linearizable", func(e *RunRecord) { e.Ops[6].Result, e.Ops[6].Version, e.Ops[6].Zxid = "x", 1, 1 }},
+	{"a read after a sync is stale", "linearizable", func(e *RunRecord) { e.Ops[6].Result, e.Ops[6].Version, e.Ops[6].Zxid = "x", 1, 1 }},
 	{"a read shows what nobody wrote", "linearizable", func(e *RunRecord) { e.Ops[1].Result = "w" }},
 	{"a write is lost", "linearizable", func(e *RunRecord) { e.Ops[0].Version = 1; e.Ops[2].Version = 1 }},
-	{"a swap succeeds twice", "linearizable", func(e *RunRecord) { e.Ops[4].Outcome, e.Ops[4].Version = history.Done, 2; e.Ops[4].Zxid = 2 }},
-	{"a swap is refused without cause", "linearizable", func(e *RunRecord) { e.Ops[2].Outcome = history.Refused; e.Ops[2].Version = 0 }},
-	{"what was not done is done", "linearizable", func(e *RunRecord) { e.Ops[5].Outcome = history.NotApplied }},
+	{"a compare-and-set succeeds twice", "linearizable", func(e *RunRecord) { e.Ops[4].Outcome, e.Ops[4].Version = history.Done, 2; e.Ops[4].Zxid = 2 }},
+	{"a valid compare-and-set is refused", "linearizable", func(e *RunRecord) { e.Ops[2].Outcome = history.Refused; e.Ops[2].Version = 0 }},
+	{"a write reported as not applied is visible", "linearizable", func(e *RunRecord) { e.Ops[5].Outcome = history.NotApplied }},
 
 	{"a transaction misses an earlier one", "serializable", on("gather", func(o *history.Op) { o.Result = "[] []" })},
 	{"half of a transaction is seen", "serializable", on("last gather", func(o *history.Op) { o.Result = `["a","c"] []` })},
 	{"a transaction succeeds though a list has changed", "serializable", on("late append", func(o *history.Op) { o.Outcome = history.Done })},
 
-	{"a session's view goes back", "monotonic", func(e *RunRecord) {
+	{"a session reads an older version", "monotonic", func(e *RunRecord) {
 		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 9, End: 10, Outcome: history.Done, Result: "y", Version: 2, Zxid: 2})
 	}},
-	{"a session's view of another register goes back", "monotonic", func(e *RunRecord) {
+	{"a session reads an older state of another register", "monotonic", func(e *RunRecord) {
 		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/s", Start: 9, End: 10, Outcome: history.Done, Zxid: 4})
 	}},
 
-	{"a number is given twice", "sequence", func(e *RunRecord) { e.Ops[13].Result = e.Ops[12].Result }},
-	{"numbers go back", "sequence", func(e *RunRecord) { e.Ops[12].Result, e.Ops[13].Result = e.Ops[13].Result, e.Ops[12].Result }},
-	{"another znode is made", "sequence", func(e *RunRecord) { e.Ops[12].Path = "/chaos/other" }},
+	{"a sequence number is assigned twice", "sequence", func(e *RunRecord) { e.Ops[13].Result = e.Ops[12].Result }},
+	{"sequence numbers decrease", "sequence", func(e *RunRecord) { e.Ops[12].Result, e.Ops[13].Result = e.Ops[13].Result, e.Ops[12].Result }},
+	{"a sequential create returns another path", "sequence", func(e *RunRecord) { e.Ops[12].Path = "/chaos/other" }},
 
-	{"a sequential create is carried out twice", "once", everywhere(func(t clients.Tree) { t["/chaos/numbered/n-0000000002"] = clients.Node{Data: "who"} })},
+	{"a sequential create is applied twice", "once", everywhere(func(t clients.Tree) { t["/chaos/numbered/n-0000000002"] = clients.Node{Data: "who"} })},
 	{"the first of two znodes of a create is deleted", "once", func(e *RunRecord) {
 		e.Ops = append(e.Ops, history.Op{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "three", Result: "/chaos/numbered/n-0000000003", Start: 204, End: 205, Outcome: history.Done},
 			history.Op{Session: 2, Kind: history.DeleteOld, Path: "/chaos/numbered/n-0000000003", Start: 206, End: 207, Outcome: history.Done})
@@ -108,34 +108,34 @@ var spoilings = []mutation{
 	{"requests are committed in another order", "order", func(e *RunRecord) {
 		e.op("push 1").Zxid, e.op("stamp 2").Zxid = e.op("stamp 2").Zxid, e.op("push 1").Zxid
 	}},
-	{"a request of the last connection is done after one of this", "order", everywhere(func(t clients.Tree) { t["/o/3"] = clients.Node{Stat: wire.Stat{Czxid: 24}} })},
+	{"a request is overtaken by one from a later connection", "order", everywhere(func(t clients.Tree) { t["/o/3"] = clients.Node{Stat: wire.Stat{Czxid: 24}} })},
 	{"a request is skipped", "order", everywhere(func(t clients.Tree) { delete(t, "/o/3"); t["/o/4"] = clients.Node{Stat: wire.Stat{Czxid: 22}} })},
-	{"a request is refused, those behind it are done", "order", on("push 1", func(o *history.Op) { o.Outcome = history.NotApplied })},
+	{"a request is refused, but later ones are applied", "order", on("push 1", func(o *history.Op) { o.Outcome = history.NotApplied })},
 
-	{"a request is missing when it is deleted, those behind it are done", "order", on("clear push", func(o *history.Op) { o.Outcome = history.Refused })},
+	{"a create was skipped, but later requests are applied", "order", on("clear push", func(o *history.Op) { o.Outcome = history.Refused })},
 
 	{"an ephemeral is gone while its session lives", "lifetimes", on("living", func(o *history.Op) { o.Czxid = 0 })},
 	{"an ephemeral outlives its session's closing", "lifetimes", on("closed", func(o *history.Op) { o.Czxid = 80 })},
 	{"an ephemeral outlives its session's timeout", "lifetimes", on("left", func(o *history.Op) { o.Start += 2 * time.Second; o.End = o.Start })},
-	{"there was no new leader that could be the cause", "lifetimes", func(e *RunRecord) { e.Leaders = e.Leaders[:2] }},
+	{"an ephemeral outlives its timeout without a leader change", "lifetimes", func(e *RunRecord) { e.Leaders = e.Leaders[:2] }},
 	{"a session expires early", "lifetimes", on("dead", func(o *history.Op) { o.End -= 3 * time.Second })},
 
 	{"a session expires half a second early, without a fault", "lifetimes", func(e *RunRecord) { e.Outages = nil }},
 
 	{"a second holder before the first has left", "exclusive", on("hold 2", func(o *history.Op) { o.Start, o.End = 92, 92 })},
 	{"an earlier holder writes after a later one", "exclusive", on("guard 4", func(o *history.Op) { o.Start, o.End, o.Outcome, o.Zxid = 94, 101, history.Done, 45 })},
-	{"two write in turn", "exclusive", on("guard 2", func(o *history.Op) { o.Zxid = 45 })},
+	{"the writes of two lock holders interleave", "exclusive", on("guard 2", func(o *history.Op) { o.Zxid = 45 })},
 
-	{"a watch that fires once is missed", "told", never("once")},
+	{"a one-time watch is missed", "told", never("once")},
 	{"a watch fires after its data is seen", "told", on("once", func(o *history.Op) { o.Path = "/w/later" })},
 	{"a watch for children is missed", "told", never("children")},
-	{"a watch for a znode that is not there is missed", "told", never("created")},
-	{"a persistent watch tells of one of two changes", "told", never("persistent")},
+	{"an exists watch is missed", "told", never("created")},
+	{"a persistent watch fires for only one of two changes", "told", never("persistent")},
 	{"a recursive watch is missed", "told", never("below")},
 
 	{"an event is lost, and nobody looks at the znode again", "told", never("late event")},
-	{"a znode comes and goes unseen by a session with a connection", "told", never("away")},
-	{"a znode that was created while a session was away is not told of", "told", never("removed meanwhile")},
+	{"a connected session misses a create and a delete", "told", never("away")},
+	{"a create during a disconnect fires no watch", "told", never("removed meanwhile")},
 	{"a watch is lost with the connection", "told", never("created again")},
 
 	{"a list lacks a name", "lists", on("list", func(o *history.Op) { o.Result = "1" })},
@@ -154,13 +154,13 @@ var spoilings = []mutation{
 	})},
 
 	{"a multiRead sees a part of a multi", "atomic", on("all", func(o *history.Op) { o.Result = "second second first" })},
-	{"a member is behind the others", "atomic", on("member b", func(o *history.Op) { o.Result, o.Version, o.Zxid = "first", 1, 30 })},
-	{"a member has another history", "atomic", on("member b", func(o *history.Op) { o.Zxid = 32 })},
+	{"one znode of a multi lags behind the others", "atomic", on("member b", func(o *history.Op) { o.Result, o.Version, o.Zxid = "first", 1, 30 })},
+	{"one znode of a multi has another value", "atomic", on("member b", func(o *history.Op) { o.Zxid = 32 })},
 	{"a refused transaction is seen", "atomic", on("member b", func(o *history.Op) { o.Result, o.Version, o.Zxid = "doomed", 3, 33 })},
 
 	{"one of a pair is missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.PairsRoot+"/seconda") })},
 	{"both of a pair are missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.PairsRoot+"/firsta"); delete(t, history.PairsRoot+"/firstb") })},
-	{"what was refused is there", "whole", everywhere(func(t clients.Tree) {
+	{"the znodes of a failed multi exist", "whole", everywhere(func(t clients.Tree) {
 		t[history.PairsRoot+"/doomeda"], t[history.PairsRoot+"/doomedb"] = clients.Node{}, clients.Node{}
 	})},
 	{"a pair is made in two transactions", "whole", everywhere(func(t clients.Tree) { t[history.PairsRoot+"/seconda"] = clients.Node{Stat: wire.Stat{Czxid: 99}} })},
@@ -170,16 +170,16 @@ var spoilings = []mutation{
 		t[history.PairsRoot+"/olda"], t[history.PairsRoot+"/oldb"] = clients.Node{}, clients.Node{}
 	})},
 
-	{"what was created is missing everywhere", "present", everywhere(func(t clients.Tree) { delete(t, "/chaos/made/1.1") })},
-	{"what got a number is missing everywhere", "present", everywhere(func(t clients.Tree) { delete(t, "/chaos/numbered/n-0000000001") })},
-	{"what was not made is there", "present", everywhere(func(t clients.Tree) { t["/chaos/made/not made"] = clients.Node{} })},
+	{"a created znode is missing on all servers", "present", everywhere(func(t clients.Tree) { delete(t, "/chaos/made/1.1") })},
+	{"a sequential znode is missing on all servers", "present", everywhere(func(t clients.Tree) { delete(t, "/chaos/numbered/n-0000000001") })},
+	{"the znode of a failed create exists", "present", everywhere(func(t clients.Tree) { t["/chaos/made/not made"] = clients.Node{} })},
 
-	{"what was created is missing when it is deleted", "present", on("clear", func(o *history.Op) { o.Outcome = history.Refused })},
-	{"what was deleted is there again", "present", everywhere(func(t clients.Tree) { t["/chaos/made/old"] = clients.Node{} })},
+	{"a created znode is missing at its delete", "present", on("clear", func(o *history.Op) { o.Outcome = history.Refused })},
+	{"a deleted znode reappears", "present", everywhere(func(t clients.Tree) { t["/chaos/made/old"] = clients.Node{} })},
 
-	{"a count is lost", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "1", Stat: wire.Stat{Version: 1}} })},
-	{"one counts twice", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}} })},
-	{"two count to the same", "counters", on("count 3", func(o *history.Op) { o.Outcome, o.Version, o.Value, o.Zxid = history.Done, 2, "2", 71 })},
+	{"an increment is lost", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "1", Stat: wire.Stat{Version: 1}} })},
+	{"an increment is applied twice", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}} })},
+	{"two increments produce the same value", "counters", on("count 3", func(o *history.Op) { o.Outcome, o.Version, o.Value, o.Zxid = history.Done, 2, "2", 71 })},
 	{"a stat counts one child too many", "counters", func(e *RunRecord) {
 		for s := range e.Trees {
 			node(e, s, history.QuotaParent, func(n *clients.Node) { n.Stat.NumChildren++ })
@@ -200,8 +200,8 @@ var spoilings = []mutation{
 	{"a server has another ACL", "equal", func(e *RunRecord) {
 		node(e, "b", "/chaos/made/1.1", func(n *clients.Node) { n.ACL = "[]" })
 	}},
-	{"a server has one more", "equal", func(e *RunRecord) { e.Trees["a"]["/more"] = clients.Node{} }},
-	{"a server has a session that the others have not", "equal", func(e *RunRecord) { e.Sessions["b"] = append(e.Sessions["b"], "0x3") }},
+	{"a server has an extra znode", "equal", func(e *RunRecord) { e.Trees["a"]["/more"] = clients.Node{} }},
+	{"a server has an extra session", "equal", func(e *RunRecord) { e.Sessions["b"] = append(e.Sessions["b"], "0x3") }},
 
 	{"an ephemeral is left", "ephemerals", func(e *RunRecord) {
 		for s := range e.Trees {

@@ -4,8 +4,8 @@
 // each as a process (package servers). The servers under test alternate, A B B A, with new servers for
 // each run.
 //
-// A scenario is a function that gets servers which have just started and returns results. No test fails because of a timing. The table says which results
-// meet the project's targets.
+// A scenario is a function that gets servers which have just started and returns results. No test fails because of a
+// timing. The table says which results meet the project's targets.
 //
 //	Options -> Run -> scenario -> Report -> WriteMarkdown, report.WriteJSON
 package scenario

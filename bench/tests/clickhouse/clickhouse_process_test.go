@@ -45,7 +45,7 @@ var installed = sync.OnceValues(func() (string, error) {
 		}
 	}
 	if out, err := python(kept, "-c", "import chdb.session").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("it does not run here: %w: %s", err, out)
+		return "", fmt.Errorf("the ClickHouse engine does not run on this machine: %w: %s", err, out)
 	}
 	return kept, nil
 })

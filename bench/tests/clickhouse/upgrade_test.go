@@ -104,7 +104,7 @@ func load(t *testing.T, s *client.Session) (goesOn func()) {
 		goal := done.Load() + 20
 		wait.Succeeds(t, "writes go on", func() error {
 			if n := done.Load(); n < goal {
-				return fmt.Errorf("%d of %d", n, goal)
+				return fmt.Errorf("%d writes have succeeded, want %d", n, goal)
 			}
 			return nil
 		})

@@ -66,11 +66,11 @@ func (a *abandoned) check(o *replay.TreeSnapshot) error {
 	n, found := o.Tree[a.path]
 	switch {
 	case !found && a.long:
-		return fmt.Errorf("%s is gone", a.path)
+		return fmt.Errorf("the ephemeral %s is missing before its session could expire", a.path)
 	case !found:
 		a.gone = true
 	case a.gone:
-		return fmt.Errorf("%s was gone and is there again", a.path)
+		return fmt.Errorf("the ephemeral %s has reappeared after its deletion", a.path)
 	case n.Stat.EphemeralOwner != a.id || n.Stat.Czxid != a.czxid || n.Stat.Version != 0 || n.Data != a.path:
 		return fmt.Errorf("%s has data %q and stat %+v, but was created at %v by session %v", a.path, n.Data, n.Stat, a.czxid, a.id)
 	}

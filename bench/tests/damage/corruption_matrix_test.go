@@ -189,7 +189,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	require.NoError(c.T, s.WaitExited(c.ctx))
 	command := namedCommand.FindStringSubmatch(c.logOf(s))
 	if command == nil || !strings.Contains(c.logOf(s), p.Error) {
-		c.Fatalf("the start does not fail as check has said, with a command: %s", p.Error)
+		c.Fatalf("want the start to fail with a repair command, as troupe check predicted: %s", p.Error)
 	}
 	out, err := exec.CommandContext(c.ctx, "sh", "-c", `"$0" `+command[1], c.binary).CombinedOutput()
 	if err != nil {
@@ -197,7 +197,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	}
 	c.start(s)
 	if n := c.missing(s); n > 0 && !bytes.Contains(out, []byte("Lost:")) {
-		c.Errorf("%d writes are lost, and the command has said: %s", n, out)
+		c.Errorf("%d writes are lost, but the repair command printed: %s", n, out)
 	}
 }
 
@@ -207,7 +207,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 	var waiting []*servers.Server
 	for _, s := range order {
 		if p, damaged := predicted[s]; damaged && !p.OK {
-			c.Fatalf("a member would not start: %s", p.Error)
+			c.Fatalf("troupe check predicts that a member refuses to start: %s", p.Error)
 		} else if p.Outcome == "repair" {
 			waiting = append(waiting, s)
 		}
@@ -221,7 +221,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 			c.wantAllWrites(order[0], order[2])
 		}
 		if len(waiting) > 0 && (c.serves(order[2]) || c.repairs(order[0]) > 0) {
-			c.Fatal("the ensemble goes on without its last intact copy")
+			c.Fatal("the ensemble serves without its last intact copy")
 		}
 		c.start(order[1])
 	case len(waiting) == 2:
@@ -243,7 +243,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 	c.wantAllWrites(order...)
 	for _, s := range order {
 		if n := c.repairs(s); n > 1 || n > 0 && predicted[s].Damage == "" {
-			c.Errorf("%s has repaired itself %d times, and check has said %+v", s.Dir, n, predicted[s])
+			c.Errorf("%s has repaired itself %d times, but troupe check predicted %+v", s.Dir, n, predicted[s])
 		}
 	}
 }

@@ -61,7 +61,7 @@ func group(t *testing.T, limit int) (string, error) {
 		})
 		return dir, os.WriteFile(filepath.Join(dir, "memory.limit_in_bytes"), strconv.AppendInt(nil, int64(limit)*mib, 10), 0o644)
 	}
-	return "", errors.New("this process is in no group of the memory controller of version 1")
+	return "", errors.New("this process is not in a cgroup v1 memory controller")
 }
 
 // watch kills a server whose own memory grows over a limit, as the kernel does in a control group.

@@ -69,7 +69,7 @@ func (n *neighbour) check(t *testing.T) {
 		if a.Err != "" {
 			t.Errorf("the well-behaved client failed after %d rounds: %s", a.Rounds, a.Err)
 		} else if a.Rounds < was+2 {
-			return fmt.Errorf("the well-behaved client stands at %d rounds", was)
+			return fmt.Errorf("the well-behaved client is stuck at %d rounds", was)
 		}
 		return nil
 	})

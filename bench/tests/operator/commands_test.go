@@ -86,7 +86,7 @@ func (s *server) hasFields(t *testing.T, command string, fields [][2]string) (wr
 	flatten("", answer, got, numbers(text))
 	for _, f := range fields {
 		if got[f[0]] != f[1] {
-			wrong = errors.Join(wrong, fmt.Errorf("%s is %q, and %s in the original", f[0], got[f[0]], f[1]))
+			wrong = errors.Join(wrong, fmt.Errorf("%s has the type %q, want %s as in Apache ZooKeeper", f[0], got[f[0]], f[1]))
 		}
 	}
 	return wrong

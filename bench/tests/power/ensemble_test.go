@@ -92,7 +92,7 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 				return s.have(s.told(c.at), list...)
 			}
 		}
-		return fmt.Errorf("after %d acknowledged changes the list is\n%s", sure, tree[listPath].Data)
+		return fmt.Errorf("after %d acknowledged reconfigurations, the membership is\n%s", sure, tree[listPath].Data)
 	}})
 }
 

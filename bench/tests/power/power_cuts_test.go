@@ -135,7 +135,7 @@ func (s *site) try(t trial) {
 	}
 	s.Logf("%v; %d cuts in %d steps", s.load, len(cuts), len(r.Steps)-t.from)
 	if len(r.Steps) == t.from {
-		s.Error("nothing has happened on the disk")
+		s.Error("no disk operation was recorded")
 	}
 }
 
@@ -171,6 +171,6 @@ func (s *site) happens(from int, pattern string) {
 				return nil
 			}
 		}
-		return fmt.Errorf("no step matches %q", pattern)
+		return fmt.Errorf("no disk operation matches %q", pattern)
 	}))
 }

@@ -121,7 +121,7 @@ func testRestore(t *testing.T, logDir string) {
 func (s *site) goesBack() error {
 	aside, err := filepath.Glob(s.path(0, "data", "troupe.before-*"))
 	if len(aside) != 1 {
-		return errors.Join(err, fmt.Errorf("the folders with earlier data are %q", aside))
+		return errors.Join(err, fmt.Errorf("the directories with replaced data are %q, want exactly one", aside))
 	}
 	s.kill(0)
 	if _, err := s.restore(aside[0]); err != nil {

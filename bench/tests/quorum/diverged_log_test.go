@@ -44,7 +44,7 @@ func (e *ensemble) hasKept(server int, path string, changes int) {
 	e.Helper()
 	aside := e.aside(server)
 	if len(aside) != 1 {
-		e.Fatalf("server %d has kept %q", server+1, aside)
+		e.Fatalf("server %d has moved data to %q, want exactly one directory", server+1, aside)
 	}
 	e.says(server, aside[0])
 	out, err := exec.Command(binary(e.T), "log", path, "--below", "--data", aside[0], "--json").Output()

@@ -59,6 +59,6 @@ func (l *load) account(tree clients.Tree) {
 		l.e.Error(c)
 	}
 	if l.e.Log(l.Load); l.AckedWrites() == 0 {
-		l.e.Error("there was no load")
+		l.e.Error("the load made no progress")
 	}
 }

@@ -86,7 +86,7 @@ func launchEnsemble(ctx context.Context, spec servers.EnsembleSpec) (*group, err
 	}
 	following := e.Followers(ctx)
 	if len(following) != 2 {
-		return nil, fmt.Errorf("%d servers follow", len(following))
+		return nil, fmt.Errorf("%d followers, want 2", len(following))
 	}
 	return &group{e, e.Servers[following[0]].Addr, e.Servers[following[1]].Addr}, nil
 }

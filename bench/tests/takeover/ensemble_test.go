@@ -201,10 +201,10 @@ func (c *cluster) inOrder(order []int, guest *client.Conn) {
 	s := c.sites[order[2]]
 	again := s.dial(client.Options{Session: guest.SessionID(), Password: guest.Password()})
 	if again.SessionID() != guest.SessionID() {
-		c.Errorf("the session %v is now %v", guest.SessionID(), again.SessionID())
+		c.Errorf("session %v was replaced by %v, want it resumed", guest.SessionID(), again.SessionID())
 	}
 	if stat, err := again.Exists(wait.WithTimeout(s.T, waitTimeout), "/new", false); err != nil || stat.Czxid.Epoch() <= epoch {
-		c.Errorf("%v, %v; the old ensemble had accepted epoch %d", stat.Czxid, err, epoch)
+		c.Errorf("a create got zxid %v (error %v), want an epoch above the old ensemble's %d", stat.Czxid, err, epoch)
 	}
 	if _, err := again.Set(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", nil, -1); err != nil {
 		c.Error(err)

@@ -37,7 +37,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	s, newer := f.site, version != "3.4.14"
 	s.put("/new")
 	if f.session() != id {
-		f.Fatal("the session did not last")
+		f.Fatal("the session did not survive the takeover")
 	}
 	begun := s.dial(client.Options{SessionTimeout: 40 * time.Second})
 	_, err := begun.Create(wait.WithTimeout(s.T, waitTimeout), "/begun", nil, wire.OpenACL, wire.ModeEphemeral)

@@ -63,7 +63,7 @@ func (s *site) fill(containers, ttl bool) *fixture {
 		&wire.SetData{Path: "/multi", Data: []byte("set"), Version: 0}, &wire.Delete{Path: "/multi/a", Version: -1})
 	require.NoError(s.T, err)
 	if _, err := c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/never", ACL: wire.OpenACL}, &wire.Delete{Path: "/none", Version: -1}); err == nil {
-		s.Fatal("a multi that cannot be done is done")
+		s.Fatal("a multi that must fail has succeeded")
 	}
 	if containers {
 		create("/container", nil, wire.OpenACL, wire.ModeContainer)

@@ -66,7 +66,7 @@ func jars(t *testing.T, version string) string {
 		if _, err := os.Stat(jar); err != nil {
 			out, failed := exec.Command("mvn", "-q", "-B", "dependency:get", "-Dtransitive=false", "-Dartifact=org.apache.zookeeper:"+name+":"+version).CombinedOutput()
 			if failed != nil {
-				servertest.RequireDependency(t, fmt.Errorf("ZooKeeper %s comes by Maven: %w\n%s", version, failed, out))
+				servertest.RequireDependency(t, fmt.Errorf("fetch ZooKeeper %s with Maven: %w\n%s", version, failed, out))
 			}
 			if _, err := os.Stat(jar); err != nil {
 				servertest.RequireDependency(t, err)
@@ -197,12 +197,12 @@ func (s *site) same(got, want map[string]node) {
 		if g, ok := got[path]; !ok {
 			s.Errorf("%s is missing", path)
 		} else if g != w {
-			s.Errorf("%s:\n%.300v, not\n%.300v", path, g, w)
+			s.Errorf("%s:\ngot  %.300v\nwant %.300v", path, g, w)
 		}
 	}
 	for path := range got {
 		if _, ok := want[path]; !ok {
-			s.Errorf("%s should not be there", path)
+			s.Errorf("%s exists, want it absent", path)
 		}
 	}
 }

@@ -66,12 +66,12 @@ func (f *fixture) checkImported(was map[string]node, id wire.SessionID) {
 	f.Helper()
 	f.same(f.dump(), was)
 	if _, err := f.guest.Set(wait.WithTimeout(f.T, waitTimeout), "/ephemeral", []byte("still mine"), -1); err != nil || f.session() != id {
-		f.Errorf("the session %v of before: %v, now %v", id, err, f.session())
+		f.Errorf("want the imported session %v resumed; got error %v and session %v", id, err, f.session())
 	}
 	c := f.dial(client.Options{})
 	name, err := c.Create(wait.WithTimeout(f.T, waitTimeout), "/seq/n-", nil, wire.OpenACL, wire.ModePersistentSequential)
 	if err != nil || name != f.next && f.next != "" {
-		f.Errorf("%s, %v: the next is %s", name, err, f.next)
+		f.Errorf("a sequential create returned %s, %v; want %s", name, err, f.next)
 	}
 	stat, err := c.Exists(wait.WithTimeout(f.T, waitTimeout), name, false)
 	require.NoError(f.T, err)

@@ -113,6 +113,6 @@ func (o *oldEnsemble) leads() int {
 			return i
 		}
 	}
-	o.Fatal("nobody leads the old ensemble")
+	o.Fatal("the old ensemble has no leader")
 	return -1
 }

@@ -122,7 +122,7 @@ func (l *load) verify(addr string) {
 	})
 	l.Logf("%v, %d times the lock", l.writers, l.rounds.Load())
 	if l.writers.AckedWrites() == 0 || l.rounds.Load() == 0 {
-		l.Error("nothing was done")
+		l.Error("the load made no progress")
 	}
 }
 
