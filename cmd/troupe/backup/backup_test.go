@@ -233,7 +233,8 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 	}
 }
 
-// findTxnID uses the newest snapshot at or before the given zxid, even if the backup has a later one.
+// The transaction from which a backup continues comes from the newest snapshot at or before the given zxid, even if
+// there is a later one.
 func TestFindTxnID_IgnoresSnapshotsAfterGivenZxid(t *testing.T) {
 	dir, m := sampleBackup(t)
 	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
