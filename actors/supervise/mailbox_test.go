@@ -34,14 +34,14 @@ func TestQueue_IsFirstInFirstOut(t *testing.T) {
 			}
 			for i, m := range q.all[:cap(q.all)] {
 				if (i < q.head || i >= len(q.all)) && m != nil {
-					t.Fatalf("the queue keeps %v at %d, outside of %d to %d", m, i, q.head, len(q.all))
+					t.Fatalf("the queue still references %v at index %d, want nil outside of %d to %d", m, i, q.head, len(q.all))
 				}
 			}
 			if q.len() == 0 && cap(q.all) > keptCapacity {
-				t.Fatalf("the empty queue has capacity %d", cap(q.all))
+				t.Fatalf("the empty queue has capacity %d, want at most %d", cap(q.all), keptCapacity)
 			}
 			if cap(q.all) > 4*most+keptCapacity {
-				t.Fatalf("capacity %d for at most %d messages", cap(q.all), most)
+				t.Fatalf("capacity = %d for at most %d messages, want at most %d", cap(q.all), most, 4*most+keptCapacity)
 			}
 		}
 	}
@@ -214,7 +214,7 @@ func TestSendInline_RunsIdleActorOnSendersGoroutine(t *testing.T) {
 	send("again")
 	expect("busy with itself", 1, slices.Repeat([]any{"again"}, directMessages)...)
 	if left != 0 {
-		t.Errorf("%d messages are left", left)
+		t.Errorf("%d messages are left, want 0", left)
 	}
 
 	s.on["6"] = func() { panic("bug") }

@@ -20,10 +20,10 @@ import (
 // bug is a message that makes an actor panic with a runtime error.
 type bug string
 
-// TestProps_APanicStopsTheChild: a child that has panicked handles no more messages, and is neither
-// restarted nor resumed. Its parent is told, and its sibling goes on. The log has the stack of the panic,
-// unless an actor has given up on purpose, with an error.
-func TestProps_APanicStopsTheChild(t *testing.T) {
+// TestProps_PanicStopsTheActorAndNotifiesItsParent: a child that has panicked handles no more messages, and is neither
+// restarted nor resumed. Its parent is told, and its sibling goes on. The log has the stack of the panic, unless an
+// actor has given up on purpose, with an error.
+func TestProps_PanicStopsTheActorAndNotifiesItsParent(t *testing.T) {
 	var out logtest.Buffer
 	log := zerolog.New(&out)
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(LoggerFactory(log)))
@@ -70,18 +70,18 @@ func TestProps_APanicStopsTheChild(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := wait.For(t, handled); m != "before" || len(handled) != 0 || starts.Load() != 2 {
-		t.Errorf("handled %q and %d more, after %d starts", m, len(handled), starts.Load())
+		t.Errorf("handled %q and %d more messages after %d starts, want only \"before\" and 2 starts", m, len(handled), starts.Load())
 	}
 	given, bug, _ := strings.Cut(strings.TrimSpace(out.String()), "\n")
 	for line, want := range map[string][]string{given: {`"actor":"one"`, "a full disk", "errorString"}, bug: {`"actor":"two"`, "a test", "supervise.bug", `"stack":"goroutine`}} {
 		for _, w := range append(want, `"message":"actor failed"`) {
 			if !strings.Contains(line, w) || strings.Count(line, `"message"`) != 1 {
-				t.Errorf("the log has\n%s", line)
+				t.Errorf("got log\n%s\nwant one line that contains %s", line, w)
 			}
 		}
 	}
 	if strings.Contains(given, "goroutine") {
-		t.Errorf("the log has a stack for an error\n%s", given)
+		t.Errorf("want no stack for a deliberate panic with an error, got\n%s", given)
 	}
 	sys.Shutdown()
 }
@@ -158,6 +158,6 @@ func TestWithSharedWorkers_AppliesToChildActors(t *testing.T) {
 	}
 	spawn()
 	if s := wait.For(t, stacks); strings.Contains(s, "(*workers).run") {
-		t.Errorf("a child that was spawned after Lend runs on a worker:\n%s", s)
+		t.Errorf("a child that was spawned later, outside the wrapped call, runs on a shared worker:\n%s", s)
 	}
 }

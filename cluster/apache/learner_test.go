@@ -210,9 +210,9 @@ func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
 	s.want()
 }
 
-// TestLearner_CutoverByReconfiguration: a reconfiguration that leaves only the servers that take over ends the old
-// ensemble.
-func TestLearner_CutoverByReconfiguration(t *testing.T) {
+// TestLearner_CutsOverWhenReconfigRemovesAllOldServers: a reconfiguration that leaves only the servers that take over
+// ends the old ensemble.
+func TestLearner_CutsOverWhenReconfigRemovesAllOldServers(t *testing.T) {
 	s := serves(t, Options{IsVoter: true})
 	reconfigures := func(at wire.Zxid, servers ...wire.ServerID) Received {
 		h := txn(peermsg.PacketProposal, schema.Record{Zxid: at, Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
@@ -241,9 +241,9 @@ func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 	s.want("send 3 0x200000000", "send 3 0x100000008", "commit 0x100000008 "+MarkerSessionID(me, MarkerCutover).String()+" 0", "cut 0x100000008 0")
 }
 
-// TestLearner_RejoinsAsVoterOnVoteMarker: a learner that receives a Vote marker session reconnects as a follower, and
-// then requests the reconfiguration.
-func TestLearner_RejoinsAsVoterOnVoteMarker(t *testing.T) {
+// TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt: a learner that receives a Vote marker session reconnects as a
+// follower, and then requests the reconfiguration.
+func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 	s := serves(t, Options{})
 	s.tell(CreateMarker{Vote}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, Vote))), Logged{z + 6})
 	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+MarkerSessionID(202, Vote).String()+" 0", "RejoinAsVoter")
@@ -300,9 +300,9 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 	}
 }
 
-// TestLearner_FlagsForwardedWrites: a forwarded write carries forwardedBit, and its record has the client's original
-// xid again.
-func TestLearner_FlagsForwardedWrites(t *testing.T) {
+// TestLearner_MarksForwardedWritesInTheirXid: a forwarded write carries forwardedBit, and its record has the client's
+// original xid again.
+func TestLearner_MarksForwardedWritesInTheirXid(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
 	request := s.Step(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}}})[0].(SendPacket)
@@ -323,9 +323,9 @@ func TestLearner_FlagsForwardedWrites(t *testing.T) {
 	}
 }
 
-// TestLearner_IsIdleAfterASessionMoves: writes of a session that has moved to another server have no answer, and a
-// takeover must not wait for one.
-func TestLearner_IsIdleAfterASessionMoves(t *testing.T) {
+// TestLearner_DropsPendingWritesOfAMovedSession: writes of a session that has moved to another server have no answer,
+// and a takeover must not wait for one.
+func TestLearner_DropsPendingWritesOfAMovedSession(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
 	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},

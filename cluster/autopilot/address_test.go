@@ -88,7 +88,7 @@ func TestScaleDown_DemotesTwoUnreachableVoters(t *testing.T) {
 	}
 }
 
-func TestRestore_MembershipIsLoggedOnlyIfAMemberIsUnreachable(t *testing.T) {
+func TestRestore_MembershipIsWrittenToTheWALOnlyIfAMemberIsUnreachable(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.v.MembershipNotLogged = true
 	if e.pass(time.Minute); len(e.why) != 0 {

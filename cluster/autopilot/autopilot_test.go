@@ -124,7 +124,7 @@ func TestAutopilot_PromotesNewServersToAnOddCount(t *testing.T) {
 		}
 		e.pass(5 * time.Second)
 		if got := e.join(disk, n); got != n {
-			t.Fatalf("joining server %d was assigned id %d", n, got)
+			t.Fatalf("joining server %d was assigned id %d, want the same number", n, got)
 		}
 		e.pass(time.Minute)
 		e.is(map[wire.ServerID]string{2: "1 / 2", 3: "1 2 3", 4: "1 2 3 / 4", 5: "1 2 3 4 5", 6: "1 2 3 4 5 / 6", 7: "1 2 3 4 5 6 7", 8: "1 2 3 4 5 6 7 / 8", 9: "1 2 3 4 5 6 7 / 8 9"}[n])
@@ -256,9 +256,9 @@ func TestAutopilot_KeepsVotersWhileAServerCatchesUp(t *testing.T) {
 	e.is("1 / 3 4")
 }
 
-// TestAutopilot_LastVoterLeaves: a server can join while the only voter keeps asking to leave, and that voter then
-// leaves.
-func TestAutopilot_LastVoterLeaves(t *testing.T) {
+// TestAutopilot_LastVoterLeavesOnceAnotherServerHasJoined: a server can join while the only voter keeps asking to
+// leave, and that voter then leaves.
+func TestAutopilot_LastVoterLeavesOnceAnotherServerHasJoined(t *testing.T) {
 	e := begin(t, 1, 0)
 	for range 30 {
 		e.leave(1)

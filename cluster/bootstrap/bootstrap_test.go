@@ -150,7 +150,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 		w.rounds(100)
 		for _, s := range w.servers {
 			if _, waits := w.round(s).(Wait); !waits || s.disk.promised != "" {
-				t.Fatalf("with %v, %s does not wait", names, s.name)
+				t.Fatalf("with addresses %v, %s proceeds, want it to wait without promising a cluster", names, s.name)
 			}
 		}
 	}
@@ -288,9 +288,9 @@ func TestBootstrapper_EmptyServerDoesNotTakeIDOfMovedMember(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_DepartedPeerPreventsBootstrap: a peer that has left proves that an ensemble exists, so an empty
-// server does not report an imminent bootstrap.
-func TestBootstrapper_DepartedPeerPreventsBootstrap(t *testing.T) {
+// TestBootstrapper_DoesNotBootstrapIfAPeerHasLeftAnExistingEnsemble: a peer that has left proves that an ensemble
+// exists, so an empty server does not report an imminent bootstrap.
+func TestBootstrapper_DoesNotBootstrapIfAPeerHasLeftAnExistingEnsemble(t *testing.T) {
 	left := (&MemberState{DiskID: "b", ServerID: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 2, ServerLine: lineOf(2)}, false).NodeInfo()
 	empty := (&MemberState{DiskID: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, false)
 	step := empty.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: &left}}})
@@ -315,7 +315,7 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 
 func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181", n) }
 
-func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
+func TestBootstrapper_WithTrustEmptyNewServersTakeTheIDsOfLostVoters(t *testing.T) {
 	const config = "server.1=old1:2888:3888:participant;2181\nserver.2=old2:2888:3888:participant;2181\nserver.3=old3:2888:3888:participant;2181\n"
 	empty := func(process uint64, host string) Answer {
 		return Answer{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, ServerLine: host + ":2888:3888;2181"}}

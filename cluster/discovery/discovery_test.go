@@ -29,7 +29,7 @@ func changed(c *peermsg.NodeInfo, change func(*peermsg.NodeInfo)) *peermsg.NodeI
 
 func answer(address string, c *peermsg.NodeInfo) Probe { return Probe{Address: address, Info: c} }
 
-func TestLocate_FollowsIDsNotAddresses(t *testing.T) {
+func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 	down := []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}, {ID: 3, ConfiguredAddress: "c:1", DialedAddress: "c:1"}}
 	clone := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID = 99 })
 	leftover := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID, c.ClusterID = 99, "" })
@@ -137,9 +137,9 @@ func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 	}
 }
 
-// TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember: a restored server whose first leader failed keeps a
+// TestLocate_FindsRestoredMemberDespiteItsProvisionalClusterID: a restored server whose first leader failed keeps a
 // cluster id that no other server has. It must still be found.
-func TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember(t *testing.T) {
+func TestLocate_FindsRestoredMemberDespiteItsProvisionalClusterID(t *testing.T) {
 	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
 	own := peermsg.NodeInfo{ProcessID: 1, IsMember: true, ID: 1, ClusterID: "zookeeper-final", Membership: config}
 	for _, imported := range []bool{true, false} {

@@ -6,7 +6,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-func TestLegacyLeader_MatchesOnlyOwnLeaderOnEarlierRelease(t *testing.T) {
+func TestLegacyLeader_IsFoundOnlyIfThisEnsemblesLeaderRunsAnOlderRelease(t *testing.T) {
 	const address = "10.0.0.1:2888"
 	for name, c := range map[string]struct {
 		info *peermsg.NodeInfo

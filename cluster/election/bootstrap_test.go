@@ -82,9 +82,9 @@ func TestBootstrap_WaitsForVoterWithData(t *testing.T) {
 	}
 }
 
-// TestBootstrap_WaitsLongerForListeningVoter: a voter whose quorum port accepts connections may still be loading its
-// data, which can take longer than initLimit.
-func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
+// TestBootstrap_WaitsLongerForVoterWhoseQuorumPortIsOpen: a voter whose quorum port accepts connections may still be
+// loading its data, which can take longer than initLimit.
+func TestBootstrap_WaitsLongerForVoterWhoseQuorumPortIsOpen(t *testing.T) {
 	e, await := empty(t, StartElection{LogPosition: nothing})
 	e.Step(PeerProbeResult{Peer: 3, Listening: true}, nil)
 	for n := 1; ; n++ {
@@ -169,7 +169,7 @@ func TestBootstrap_AbortsIfAPeerHasOlderData(t *testing.T) {
 			t.Errorf("served = %v: elected server %d, want none", served, got)
 		}
 		if got := elected(e.Step(Received{1, follows}, nil)); got != wire.Nobody {
-			t.Errorf("served %v: elected %d, which server 1 follows", served, got)
+			t.Errorf("served = %v, followed by server 1: elected %d, want nobody", served, got)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func TestBootstrap_WaitsIfObserverHasData(t *testing.T) {
 		e.Step(PeerConnected{2}, nil)
 		e.Step(Received{2, &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, LogPosition: its}}, nil)
 		if got := elected(e.Step(StartElection{Config: c, LogPosition: nothing}, nil)); got != want {
-			t.Errorf("the observer has %+v: elected %d", its, got)
+			t.Errorf("with an observer at %+v: elected %d, want %d", its, got, want)
 		}
 	}
 }

@@ -46,9 +46,9 @@ func find[E Effect](out []Effect) (e E, ok bool) {
 	return e, false
 }
 
-// TestElector_UnverifiedImportVotesForVerifiedPeer: a server with an unverified import leads only if no other server
-// has a verified tree.
-func TestElector_UnverifiedImportVotesForVerifiedPeer(t *testing.T) {
+// TestElector_RestoredServerVotesForPeerThatHasServedClients: a server with an unverified import leads only if no other
+// server has a verified tree.
+func TestElector_RestoredServerVotesForPeerThatHasServedClients(t *testing.T) {
 	restored := has(1, 5)
 	restored.LogIntact = false
 	e := New(3, three)
@@ -71,9 +71,9 @@ func TestElector_UnverifiedImportVotesForVerifiedPeer(t *testing.T) {
 	}
 }
 
-// TestElector_UnverifiedImportLeadsIfNoPeerCan: a server with an unverified import leads if its peer has fewer records
-// or is waiting for an operator. Otherwise no server would lead.
-func TestElector_UnverifiedImportLeadsIfNoPeerCan(t *testing.T) {
+// TestElector_RestoredServerLeadsIfNoPeerCan: a server with an unverified import leads if its peer has fewer records or
+// is waiting for an operator. Otherwise no server would lead.
+func TestElector_RestoredServerLeadsIfNoPeerCan(t *testing.T) {
 	stopped := looking(wire.Nobody, has(1, 7))
 	stopped.State = peermsg.Observing
 	for name, other := range map[string]*peermsg.Notification{"the other server has fewer records": looking(2, has(1, 5)), "the other server waits": stopped} {
@@ -89,9 +89,9 @@ func TestElector_UnverifiedImportLeadsIfNoPeerCan(t *testing.T) {
 	}
 }
 
-// TestElector_NobodyJoinsAfterStepDown: between stepping down and the next election, a former leader is neither
-// followed nor elected.
-func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
+// TestElector_NobodyFollowsALeaderThatHasSteppedDown: between stepping down and the next election, a former leader is
+// neither followed nor elected.
+func TestElector_NobodyFollowsALeaderThatHasSteppedDown(t *testing.T) {
 	e := candidate(has(1, 6))
 	e.Step(Received{3, looking(2, has(1, 5))}, nil)
 	if elected(e.Step(Received{1, looking(2, has(1, 5))}, nil)) != 2 {
@@ -149,7 +149,7 @@ func TestElector_WaitsForRemainingVotes(t *testing.T) {
 	}
 }
 
-func TestElector_DisconnectEndsTheWait(t *testing.T) {
+func TestElector_StopsWaitingForAVoterThatDisconnects(t *testing.T) {
 	e := candidate(has(1, 5))
 	e.Step(Received{3, looking(3, has(1, 5))}, nil)
 	if out := e.Step(PeerDisconnected{1}, nil); elected(out) != 3 {
@@ -179,8 +179,9 @@ func TestElector_FormerLeaderVotesForLongerLog(t *testing.T) {
 	}
 }
 
-// TestElector_ReportsCandidateThatDoesNotLead: LeaderLost is reported if the elected server votes for another one.
-func TestElector_ReportsCandidateThatDoesNotLead(t *testing.T) {
+// TestElector_ReportsLeaderLostIfTheWinnerVotesForAnother: LeaderLost is reported if the elected server votes for
+// another one.
+func TestElector_ReportsLeaderLostIfTheWinnerVotesForAnother(t *testing.T) {
 	e := candidate(has(1, 5))
 	e.Step(Received{1, looking(3, has(1, 5))}, nil)
 	e.Step(Received{3, looking(3, has(1, 5))}, nil) // this vote elects server 3
@@ -230,7 +231,7 @@ func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 	}
 }
 
-func TestElector_LostLogsDoNotFormAQuorum(t *testing.T) {
+func TestElector_ServersThatLostTheirLogsDoNotFormAQuorum(t *testing.T) {
 	lostLog := peermsg.LogPosition{LostLog: true}
 	begun := peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}
 	imported := peermsg.LogPosition{LastZxid: 5}

@@ -25,7 +25,7 @@ func run(t *Tracker, from, to time.Duration, touch func(now time.Duration)) map[
 	return over
 }
 
-func TestTracker_ExpiresInTime(t *testing.T) {
+func TestTracker_ExpiresSessionWithinTwoTicksOfItsTimeout(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	for range 200 {
 		start := time.Duration(rnd.Intn(1000)) * time.Millisecond
@@ -179,9 +179,9 @@ func TestTracker_ResumeMayShortenTheTimeout(t *testing.T) {
 	}
 }
 
-// TestTracker_AdvanceAccumulates: calls of Advance add up, a session that is touched in between gets its full timeout
-// again, and later ticks expire sessions as usual.
-func TestTracker_AdvanceAccumulates(t *testing.T) {
+// TestTracker_SuccessiveClockSkipsAddUp: calls of Advance add up, a session that is touched in between gets its full
+// timeout again, and later ticks expire sessions as usual.
+func TestTracker_SuccessiveClockSkipsAddUp(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	for id, timeout := range map[wire.SessionID]time.Duration{1: time.Minute, 2: time.Hour, 3: time.Minute, 4: 2 * time.Hour} {
 		tr.Add(id, timeout, 0)

@@ -39,7 +39,7 @@ func TestPolicy_MostSpecificRuleApplies(t *testing.T) {
 	}
 }
 
-func TestBucket_HoldsTheRateAfterAnIdleHour(t *testing.T) {
+func TestBucket_EnforcesTheRateAfterAnIdleHour(t *testing.T) {
 	var b TokenBucket
 	b.SetRate(1000, 0)
 	spent := 0

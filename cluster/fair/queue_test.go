@@ -114,7 +114,7 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 				t.Fatalf("seed %d: flow %d got request %d admitted, want %d", seed, r.flow, r.number, admitted[r.flow])
 			}
 			if held >= limit && !o.Overcommit || held >= len(flows)*limit {
-				t.Fatalf("seed %d: admitted while %d of %d are held", seed, held, limit)
+				t.Fatalf("seed %d: a request was admitted with %d in flight, beyond the limit of %d", seed, held, limit)
 			}
 			admitted[r.flow]++
 			running, held = append(running, r), held+r.cost
@@ -145,12 +145,12 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 			}
 		}
 		if asked != admitted || q.active != 0 || q.weights != 0 {
-			t.Errorf("seed %d: admitted %v of %v; %d flows of weight %d stay active", seed, admitted, asked, q.active, q.weights)
+			t.Errorf("seed %d: admitted %v of %v, and %d flows of weight %d stay active; want all admitted and none active", seed, admitted, asked, q.active, q.weights)
 		}
 	}
 }
 
-func TestQueue_ConnectionsOfOneClientShareItEqually(t *testing.T) {
+func TestQueue_ConnectionsOfOneClientGetEqualShares(t *testing.T) {
 	type conn struct{ cost, served, since, maxWait int }
 	for _, heavy := range []int{1, 7, 200} {
 		q := NewQueue[*conn](Options{Limit: 1})

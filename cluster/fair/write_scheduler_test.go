@@ -154,15 +154,15 @@ func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 	s := NewWriteScheduler[int]()
 	for i := range 10_000 {
 		if !s.Submit(Write{Session: wire.SessionID(i % 10), Auth: from("a"), Cost: 100}, i, &Policy{}, 0) {
-			t.Fatalf("write %d is queued", i)
+			t.Fatalf("write %d of the only client was queued, want it admitted at once", i)
 		}
 		if s.Proposed(wire.Zxid(i + 1)); s.Tracking() {
-			t.Fatalf("write %d is tracked", i)
+			t.Fatalf("write %d of the only client is tracked, want no tracking without contention", i)
 		}
 	}
 }
 
-func TestWrites_HeavyWritesLeaveAPauseThatLightOnesMayUse(t *testing.T) {
+func TestWrites_LargeWriteIsFollowedByAPauseInWhichSmallOnesPass(t *testing.T) {
 	s, p := NewWriteScheduler[string](), &Policy{}
 	submit := func(session wire.SessionID, client string, cost int, now time.Duration) bool {
 		return s.Submit(Write{Session: session, Auth: from(client), Cost: cost, Contended: true}, client, p, now)

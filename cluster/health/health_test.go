@@ -35,7 +35,7 @@ func with(v View, change func(*View)) View {
 	return v
 }
 
-func TestAssess_StatusToleranceAndSafeToStop(t *testing.T) {
+func TestAssess_ReportsStatusFailureToleranceAndSafeToStop(t *testing.T) {
 	type ids = []wire.ServerID
 	for _, c := range []struct {
 		name      string

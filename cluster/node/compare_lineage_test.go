@@ -101,7 +101,7 @@ func TestSoleVoter_ProbesForAnEnsembleBeforeLeading(t *testing.T) {
 	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole})
 }
 
-func TestProbe_OnlyUnlinkedMembersAndOneAtATime(t *testing.T) {
+func TestProbe_TargetsOnlyDisconnectedMembersWithOneProbeInFlight(t *testing.T) {
 	s, f := server{New(Options{Self: self, ProbeInterval: time.Second}), t}, facts(1, 2, self)
 	s.PeerConnected(1)
 	s.does(s.Start(f), AwaitLog{}, Probe{"b"}, NextTick{time.Second})
@@ -121,7 +121,7 @@ func TestProbe_DiscoversAtEveryTickWhileAMemberIsMissing(t *testing.T) {
 	s.does(s.Tick(f), NextTick{time.Second}) // no new probe or lookup starts while the previous ones are in flight
 }
 
-func TestBootstrap_ReportsOnlyVotersThatMissInitLimit(t *testing.T) {
+func TestBootstrap_WarnsOnlyOfVotersStillUnreachableAfterInitLimit(t *testing.T) {
 	for _, answers := range []bool{true, false} {
 		m, f := New(Options{Self: self, ProbeInterval: time.Second, InitTimeout: 10 * time.Second}), facts(1, 2, self)
 		m.Received(1, &peermsg.Notification{})

@@ -10,9 +10,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin: an empty server has joined a group that was then fenced and
-// wiped. The usual advice to start the other members cannot help it.
-func TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin(t *testing.T) {
+// TestDiagnose_EmptyServerWhoseEnsembleWasWipedIsToldToRejoin: an empty server has joined a group that was then fenced
+// and wiped. The usual advice to start the other members cannot help it.
+func TestDiagnose_EmptyServerWhoseEnsembleWasWipedIsToldToRejoin(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{other}, Observers: []wire.ServerID{self}}
 	facts := LocalState{Config: config, Addresses: map[wire.ServerID]string{self: "self:1", other: "gone:1"}}
 	serving := &peermsg.Lineage{Server: 2, Address: "a:1", ClusterID: "e", Members: []string{"a:1", "b:1"}, Serving: true}

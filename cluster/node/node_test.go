@@ -39,9 +39,9 @@ func (s server) elect(leader wire.ServerID) []Effect {
 	return s.Elected(s.elections, leader)
 }
 
-// TestMachine_OnlyTheLastElectionCounts: stale election results are ignored, and clients are suspended at the end of a
-// role only if it has served them.
-func TestMachine_OnlyTheLastElectionCounts(t *testing.T) {
+// TestMachine_IgnoresStaleElectionResults: stale election results are ignored, and clients are suspended at the end of
+// a role only if it has served them.
+func TestMachine_IgnoresStaleElectionResults(t *testing.T) {
 	s := start(t, 0)
 	s.does(s.Flushed(whole), StartElection{ElectionID: 1, Disk: whole})
 	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole})
@@ -58,8 +58,9 @@ func TestMachine_OnlyTheLastElectionCounts(t *testing.T) {
 	s.does(s.Elected(3, self), ResignLeadership{})
 }
 
-// TestMachine_BacksOffAfterFailedRoles: from the second failed role on there is a pause, which grows up to maxPause.
-func TestMachine_BacksOffAfterFailedRoles(t *testing.T) {
+// TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow: from the second failed role on there is a pause, which grows
+// up to maxPause.
+func TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
 	s.does(s.RoleEnded(zab.RoleEnded{}), AwaitLog{})
@@ -90,8 +91,9 @@ func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{yieldTime}, AwaitLog{})
 }
 
-// TestShutdown_StopsTheRoleFirst: the role ends before the server closes its links, which it does only once.
-func TestShutdown_StopsTheRoleFirst(t *testing.T) {
+// TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks: the role ends before the server closes its links, which it does
+// only once.
+func TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
 	s.does(s.Shutdown(), StopRole{Handover: true})
@@ -101,7 +103,7 @@ func TestShutdown_StopsTheRoleFirst(t *testing.T) {
 	s.does(s.elect(self))
 }
 
-func TestFence_EndsTheRoleAndStartsNoOther(t *testing.T) {
+func TestFence_StopsLeadingOrFollowingPermanently(t *testing.T) {
 	s, f := start(t, 0), Fence{Reason: "others have data"}
 	s.elect(other)
 	s.does(s.Fence(f), ResignLeadership{}, StopRole{})
@@ -118,9 +120,9 @@ func TestFence_EndsReadOnlyMode(t *testing.T) {
 	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReadOnlyMode{}, Halt{})
 }
 
-// TestEmptyServer_ResetsEpochsForOlderData: a server with an empty log resets its epochs when it learns that a peer has
-// older data, either at once or at its next election.
-func TestEmptyServer_ResetsEpochsForOlderData(t *testing.T) {
+// TestEmptyServer_ResetsEpochsIfAPeerHasOlderData: a server with an empty log resets its epochs when it learns that a
+// peer has older data, either at once or at its next election.
+func TestEmptyServer_ResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	begun := zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true}
 	s := start(t, 0)
 	s.Flushed(begun)
@@ -142,7 +144,7 @@ func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 	hears := func(from wire.ServerID, m peermsg.PeerMessage, pass, answer bool) {
 		t.Helper()
 		if p, a := s.Received(from, m); p != pass || (a != nil) != answer {
-			t.Errorf("%T of %d: passed on %t, answer %+v", m, from, p, a)
+			t.Errorf("%T from server %d: passed on = %t, answer = %+v; want passed on = %t, answered = %t", m, from, p, a, pass, answer)
 		}
 	}
 	first, second := peermsg.JoinID(1<<8), peermsg.JoinID(2<<8)

@@ -9,8 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// TestIntersect_MatchesBruteForce compares QuorumsIntersect with a search through all pairs of disjoint sets.
-func TestIntersect_MatchesBruteForce(t *testing.T) {
+// TestQuorumsIntersect_MatchesBruteForce compares QuorumsIntersect with a search through all pairs of disjoint sets.
+func TestQuorumsIntersect_MatchesBruteForce(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	meet := 0
 	for range 100 {
@@ -52,7 +52,7 @@ func apart(a, b Config) bool {
 	return false
 }
 
-func TestIntersect_HandlesManyVoters(t *testing.T) {
+func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 	var many Config
 	for id := range wire.ServerID(40) {
 		many.Voters = append(many.Voters, id)
@@ -66,9 +66,9 @@ func TestIntersect_HandlesManyVoters(t *testing.T) {
 	}
 }
 
-// TestConfig_OldQuorumIsRequiredUntilItAgrees: a server that outweighs all others is a quorum by itself only after the
-// former quorum rule has been dropped.
-func TestConfig_OldQuorumIsRequiredUntilItAgrees(t *testing.T) {
+// TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped: a server that outweighs all others is a quorum by itself only
+// after the former quorum rule has been dropped.
+func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
 	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
@@ -109,7 +109,7 @@ func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 	}
 }
 
-func TestConfig_RuleRoundTrips(t *testing.T) {
+func TestConfig_QuorumRuleRoundTripsAsText(t *testing.T) {
 	rnd := rand.New(rand.NewSource(2))
 	for range 100 {
 		c := grouped(rnd)

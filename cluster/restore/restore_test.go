@@ -42,7 +42,7 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 	}
 }
 
-func TestDecideJoin_JoinerGetsItsOldServerIDOnlyIfItAndTheMemberHaveTheSameUnmodifiedBackup(t *testing.T) {
+func TestDecideJoin_RestoredServerKeepsItsIDOnlyIfTheEnsembleHasTheSameBackup(t *testing.T) {
 	const list = "server.1=a:2888:3888:participant;2181\nserver.2=b:2888:3888:participant;2181\n"
 	own := peermsg.NodeInfo{ServerLine: "b:2888:3888;2181", Imported: true, Restore: monday}
 	for name, c := range map[string]struct {

@@ -35,7 +35,7 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
 	} {
 		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinID != 7 {
-			t.Errorf("%s: unexpected answer %+v or forwarded request %+v", name, a, ask)
+			t.Errorf("%s: got answer %+v and forwarded request %+v, want answer %+v and forwarded = %t", name, a, ask, x.answer, x.asks)
 		}
 	}
 	if n := len(c.FilterWrites([]schema.Record{write})); n != 1 || !c.Touch(mine.Session, 0) || c.Touch(8, 0) {
@@ -106,7 +106,7 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		back := &Admit{Session: s.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
 		answer, _ = next.Admit(back, inForce, 0)
 		if _, attached := answer.(Attach); attached == (x.earlier || x.present) {
-			t.Errorf("%s: unexpected answer %+v", name, answer)
+			t.Errorf("%s: got answer %+v, want attached = %t", name, answer, !attached)
 		}
 	}
 }

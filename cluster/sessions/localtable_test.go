@@ -23,7 +23,7 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 		case RefuseSession:
 			return 0
 		}
-		t.Fatal("no answer")
+		t.Fatal("Admit returned neither Attach nor RefuseSession")
 		return 0
 	}
 	first, second, third := admit(0, "a", 0), admit(0, "b", 0), admit(0, "", 0)

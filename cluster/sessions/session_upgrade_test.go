@@ -49,9 +49,9 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 	}
 }
 
-// TestLocal_CommittedUpgradeIsFinal: once a session is global, the leader may expire it while this server is
-// partitioned. It must not become local again: another client may have taken its lock.
-func TestLocal_CommittedUpgradeIsFinal(t *testing.T) {
+// TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain: once a session is global, the leader may expire it while
+// this server is partitioned. It must not become local again: another client may have taken its lock.
+func TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
 	l.Committed(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}}))

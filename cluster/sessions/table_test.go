@@ -14,7 +14,7 @@ func newTable(existing map[wire.SessionID]int32) *Table {
 	return New(3, existing, 10*time.Millisecond, 0, func(time.Duration) time.Duration { return 0 })
 }
 
-func TestTable_NewIDs_AreUnused(t *testing.T) {
+func TestTable_NewSessionIDsSkipThoseInUse(t *testing.T) {
 	first, _ := newTable(nil).Admit(2, 0, 4000, 0, 1000)
 	table := newTable(map[wire.SessionID]int32{first: 4000, first + 1: 4000, first + 3: 4000})
 	for _, want := range []wire.SessionID{first + 2, first + 4, first + 5} {
@@ -45,7 +45,7 @@ func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 	}
 }
 
-func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
+func TestTable_EachReconnectGetsAHigherSessionGeneration(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{7: 4000})
 	_, first := table.Admit(1, 7, 4000, 0, 0)
 	_, second := table.Admit(2, 7, 4000, 0, 0)

@@ -30,9 +30,9 @@ func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 	}
 }
 
-// TestLeader_Submit_KeepsTheOrder: during an epoch rollover, a request must not take the epoch's last zxids ahead of
-// queued requests.
-func TestLeader_Submit_KeepsTheOrder(t *testing.T) {
+// TestLeader_KeepsRequestOrderDuringEpochRollover: during an epoch rollover, a request must not take the epoch's last
+// zxids ahead of queued requests.
+func TestLeader_KeepsRequestOrderDuringEpochRollover(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-4)
 	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	r.step(submit(1)).step(submit(9)).step(submit(1))
@@ -61,9 +61,9 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	}
 }
 
-// TestLeader_SendsEarlyCommitToAFollowerWhoseOwnAckCompletesTheQuorum: a learner is told that a record is committed once only its
-// own copy is missing from a quorum, and not earlier.
-func TestLeader_SendsEarlyCommitToAFollowerWhoseOwnAckCompletesTheQuorum(t *testing.T) {
+// TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing: a learner is told that a record is committed once only
+// its own copy is missing from a quorum, and not earlier.
+func TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing(t *testing.T) {
 	p, z := history(5, 5), wire.MakeZxid(2, 1)
 	for _, voters := range []int{3, 5} {
 		r := lead(t, voters, p)
@@ -143,7 +143,7 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	}
 }
 
-func TestLeader_SyncVerifiesWithARejoinedLearner(t *testing.T) {
+func TestLeader_SyncAsksARejoinedLearnerToConfirmLeadership(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p).step(Sync{"ticket"})
 	if said[SyncPoint](r.out) != nil {
@@ -160,7 +160,7 @@ func TestLeader_SyncVerifiesWithARejoinedLearner(t *testing.T) {
 	}
 }
 
-func TestLeader_ShutdownEndsWithoutLearners(t *testing.T) {
+func TestLeader_ShutdownCompletesOnceProposalsAreCommitted(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
 	r.follow(3, p).step(submit(1)).step(Shutdown{}).heard(2, info(2, p)) // server 3 rejoins
@@ -198,7 +198,7 @@ func TestLeader_DigestMismatchIsDecidedByAQuorum(t *testing.T) {
 	}
 }
 
-func TestLeader_SettingsApplyToLaterRecords(t *testing.T) {
+func TestLeader_ChangedRecordFlagsApplyToLaterProposals(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5))
 	r.step(submit(1)).step(SetRecordFlags{Flags: schema.FlagSkipACL}).step(submit(1)).step(Flush{})
 	if got := said[Append](r.out).Batch.Records; got[0].Flags != 0 || got[1].Flags != schema.FlagSkipACL {

@@ -26,7 +26,7 @@ func (r *term) finalizes() uint8 {
 	return a.Batch.clusterVersion()
 }
 
-func TestClusterVersion_IsHeldByAnyMemberUntilFinalized(t *testing.T) {
+func TestClusterVersion_IsPinnedUntilFinalizedIfAnyMemberDisablesAutoFinalize(t *testing.T) {
 	for _, holder := range []string{"leader", "follower"} {
 		for _, from := range []uint8{schema.ClusterVersionFirst, schema.ClusterVersionPrevious} {
 			p := history(5, 5)

@@ -7,9 +7,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestLeader_KeepsTheEnsemblesID: a leader adopts the ensemble's cluster id from a voter if it has just installed a
-// snapshot and has no id itself.
-func TestLeader_KeepsTheEnsemblesID(t *testing.T) {
+// TestLeader_WithoutClusterIDAdoptsThatOfAVoter: a leader adopts the ensemble's cluster id from a voter if it has just
+// installed a snapshot and has no id itself.
+func TestLeader_WithoutClusterIDAdoptsThatOfAVoter(t *testing.T) {
 	p := history(5, 5)
 	m := info(2, p)
 	m.ClusterID = "old"

@@ -44,8 +44,9 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 	}
 }
 
-// TestFollower_AsksAgainToJoin: the first FollowerInfo may arrive while the leader is between two roles.
-func TestFollower_AsksAgainToJoin(t *testing.T) {
+// TestFollower_ResendsFollowerInfoUntilTheLeaderAnswers: the first FollowerInfo may arrive while the leader is between
+// two roles.
+func TestFollower_ResendsFollowerInfoUntilTheLeaderAnswers(t *testing.T) {
 	_, step := learn(history(5, 5), true)
 	if _, again := told[*peermsg.FollowerInfo](step(Tick{Now: joinRetryInterval}), 1); !again {
 		t.Error("FollowerInfo was not resent")
@@ -172,7 +173,7 @@ func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
 	}
 }
 
-func TestFollower_IgnoresOtherMessages(t *testing.T) {
+func TestFollower_IgnoresMessagesFromOtherServersOrJoinAttempts(t *testing.T) {
 	_, step := learn(history(5, 5), true)
 	if out := step(fromLeader(&peermsg.Leave{JoinID: 8})); len(out) != 0 {
 		t.Fatalf("a message for another join attempt was handled: %v", out)
@@ -185,7 +186,7 @@ func TestFollower_IgnoresOtherMessages(t *testing.T) {
 	}
 }
 
-func TestFollower_ReportsThatItDoesNotLead(t *testing.T) {
+func TestFollower_RejectsServersThatTryToFollowIt(t *testing.T) {
 	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 9}, Position{}, nil)
 	for _, from := range []wire.ServerID{1, 3} {
 		out := f.Step(Received{From: from, Message: &peermsg.FollowerInfo{JoinID: 7}}, nil)

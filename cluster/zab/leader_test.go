@@ -193,7 +193,7 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	}
 }
 
-func TestLeader_EpochCountsFromOne(t *testing.T) {
+func TestLeader_ZxidCounterStartsAtOneInEachEpoch(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5))
 	r.step(submit(2)).step(Flush{})
 	p, ok := told[*peermsg.Propose](r.out, 2)
@@ -290,13 +290,13 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 		r.step(Logged{r.l.pipeline.sealed()}).step(Flush{})
 		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).step(Flush{})
 		if r.l.pipeline.applied == before {
-			t.Fatalf("nothing is applied after %v, and %v was proposed", before, r.l.pipeline.proposed)
+			t.Fatalf("applied zxid stays at %v with %v proposed, want it to advance", before, r.l.pipeline.proposed)
 		}
 	}
 }
 
-// TestLeader_HandlesLearnerWithLaterAcceptedEpoch: the leader steps down if a voter has accepted a later epoch.
-func TestLeader_HandlesLearnerWithLaterAcceptedEpoch(t *testing.T) {
+// TestLeader_StepsDownIfAVoterHasAcceptedALaterEpoch: the leader steps down if a voter has accepted a later epoch.
+func TestLeader_StepsDownIfAVoterHasAcceptedALaterEpoch(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 5, p).heard(2, info(2, p)).follow(3, p)
 	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: p.LastZxid, LogIntact: true})
@@ -403,9 +403,9 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	}
 }
 
-// TestLeader_SyncsLostLogDuringEpochRollover: a wiped voter's acceptance of the rollover epoch counts only once that
-// voter counts towards quorums.
-func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
+// TestLeader_SynchronizesWipedVoterDuringEpochRollover: a wiped voter's acceptance of the rollover epoch counts only
+// once that voter counts towards quorums.
+func TestLeader_SynchronizesWipedVoterDuringEpochRollover(t *testing.T) {
 	full := history(5, 0)
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
@@ -418,8 +418,8 @@ func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 	}
 }
 
-// TestLeader_SurvivesLostLogLearnerLeavingDuringRollover: a disconnected voter's acceptance does not count.
-func TestLeader_SurvivesLostLogLearnerLeavingDuringRollover(t *testing.T) {
+// TestLeader_SurvivesWipedVoterDisconnectingDuringEpochRollover: a disconnected voter's acceptance does not count.
+func TestLeader_SurvivesWipedVoterDisconnectingDuringEpochRollover(t *testing.T) {
 	full, empty := history(5, 0), Position{LostLog: true}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
@@ -489,8 +489,9 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 	}
 }
 
-// TestLeader_CarriesUnappliedRecordsToTheNextRole: the next role gets the logged records, but not the pending batch.
-func TestLeader_CarriesUnappliedRecordsToTheNextRole(t *testing.T) {
+// TestLeader_KeepsLoggedButUnappliedRecordsAfterSteppingDown: the next role gets the logged records, but not the
+// pending batch.
+func TestLeader_KeepsLoggedButUnappliedRecordsAfterSteppingDown(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5)).step(submit(1)).step(Flush{}).step(submit(1))
 	if tail := r.l.CarryOver().Tail; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(2, 1) {
 		t.Fatalf("carried-over batches = %v, want one that ends at 0x200000001", tail)

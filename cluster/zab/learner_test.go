@@ -206,9 +206,9 @@ func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 	}
 }
 
-// TestLeader_LearnerServesOnceWithinTheWindow: a learner enters the epoch once all records that it lacks are in memory.
-// The next checkpoint may remove older ones from the log.
-func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
+// TestLeader_LearnerServesOnceItsMissingRecordsAreAllCached: a learner enters the epoch once all records that it lacks
+// are in memory. The next checkpoint may remove older ones from the log.
+func TestLeader_LearnerServesOnceItsMissingRecordsAreAllCached(t *testing.T) {
 	p, old := history(5, 5), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
 	r.l.o.WindowBytes, r.l.o.CacheBytes = 1, 1
@@ -227,9 +227,9 @@ func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 	}
 }
 
-// TestLeader_ReportsWhetherAQuorumBacksIt: a learner that is receiving a snapshot keeps the leader from stepping down,
-// but does not count as serving.
-func TestLeader_ReportsWhetherAQuorumBacksIt(t *testing.T) {
+// TestLeader_DoesNotCountLearnerReceivingASnapshotAsServing: a learner that is receiving a snapshot keeps the leader
+// from stepping down, but does not count as serving.
+func TestLeader_DoesNotCountLearnerReceivingASnapshotAsServing(t *testing.T) {
 	p, old := history(9, 9), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
 	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})

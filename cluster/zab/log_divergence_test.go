@@ -8,9 +8,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestPosition_ReportsWhenItMayHoldTheOnlyCopy: data is kept if it may be from standalone mode or if the digest
-// differs, but not if the server merely lags.
-func TestPosition_ReportsWhenItMayHoldTheOnlyCopy(t *testing.T) {
+// TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites: data is kept if it may be from standalone mode or if the
+// digest differs, but not if the server merely lags.
+func TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites(t *testing.T) {
 	alone, later := wire.MakeZxid(0, 3), wire.MakeZxid(2, 7)
 	for name, c := range map[string]struct {
 		Position

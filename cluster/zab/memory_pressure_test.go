@@ -8,8 +8,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLeader_RefusesGrowthWhenMemoryIsFull: records are flagged while the voters with free memory are not a quorum.
-func TestLeader_RefusesGrowthWhenMemoryIsFull(t *testing.T) {
+// TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull: records are flagged while the voters with free memory are not a
+// quorum.
+func TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 	marked := func() bool {

@@ -17,7 +17,7 @@ func TestReconfig_MultiAddressNeedsItsClusterVersion(t *testing.T) {
 			r.l.reconfig.change.clusterVersion = clusterVersion
 			r.step(ReconfigValidated{ChangeServers: lists})
 			if refused := r.l.reconfig.change == nil; refused != (clusterVersion < schema.ClusterVersionMultiAddress) {
-				t.Errorf("from %q to %q with version %d: refused: %v", lists.OldMembership, lists.NewMembership, clusterVersion, refused)
+				t.Errorf("from %q to %q with version %d: refused = %v, want %v", lists.OldMembership, lists.NewMembership, clusterVersion, refused, !refused)
 			}
 		}
 	}

@@ -70,7 +70,7 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	}
 	r.acks(z, 4)
 	if r.l.pipeline.committed != z || r.l.config.Next != nil || r.l.isVoter(2) || !r.l.isVoter(5) || r.l.pipeline.proposed != z+2 {
-		t.Fatalf("committed %v of %v, proposed %v, %+v", r.l.pipeline.committed, z, r.l.pipeline.proposed, r.l.config)
+		t.Fatalf("committed %v (the change is %v), proposed %v, config %+v; want the change committed, two more records and the new voters", r.l.pipeline.committed, z, r.l.pipeline.proposed, r.l.config)
 	}
 	r.step(Flush{}).step(Logged{z + 2}).acks(z+2, 2, 3)
 	if r.l.pipeline.committed != z {
@@ -81,13 +81,14 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	}
 }
 
-// TestReconfig_WaitsUntilNewLogsAreIntact: new servers mark their logs as intact just after they start serving.
-func TestReconfig_WaitsUntilNewLogsAreIntact(t *testing.T) {
+// TestReconfig_WaitsUntilNewVotersHaveCompleteLogs: new servers mark their logs as intact just after they start
+// serving.
+func TestReconfig_WaitsUntilNewVotersHaveCompleteLogs(t *testing.T) {
 	r := changing(t)
 	r.l.learners[4].logIntact, r.l.learners[5].logIntact = false, false
 	r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}}).answers(4, 5)
 	if r.l.reconfig.change == nil || r.l.config.Next != nil {
-		t.Fatalf("refused, or proposed too early: %+v", r.l.config)
+		t.Fatalf("got config %+v, want the change still pending: neither refused nor proposed", r.l.config)
 	}
 	r.heard(4, &peermsg.AckNewLeader{JoinID: 4, LogIntact: true})
 	if r.step(Tick{r.l.now}); r.l.config.Next == nil {
@@ -194,9 +195,9 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 	}
 }
 
-// TestLeader_ThatIsAQuorumByWeightStartsNewEpoch: a leader that is a quorum by its own weight still starts a new epoch,
-// because the other voters may have one more record of the last epoch.
-func TestLeader_ThatIsAQuorumByWeightStartsNewEpoch(t *testing.T) {
+// TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum: a leader that is a quorum by its own weight still starts a new
+// epoch, because the other voters may have one more record of the last epoch.
+func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 	p, err := history(3, 3), error(nil)
 	if p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3"); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ func servingThree(t *testing.T, version uint8) *term {
 	return r.step(Flush{})
 }
 
-func TestLeader_SendsQuorumCommitOnlyToOverdueLearners(t *testing.T) {
+func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
 	timer := said[FlushWithin](r.out)
@@ -82,7 +82,7 @@ func TestFollower_AppliesAheadOfItsLogButDoesNotAck(t *testing.T) {
 	}
 }
 
-func TestQueue_ReconfigurationIsNotApplicableAheadOfTheLog(t *testing.T) {
+func TestQueue_ReconfigIsAppliedOnlyOnceLocallyDurable(t *testing.T) {
 	old, next := wire.MakeZxid(1, 6), wire.MakeZxid(2, 1)
 	q := queue{records(old, 2), records(next, 3)}
 	q[1].Records[0].Op = wire.OpChangeServers
@@ -150,7 +150,7 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 	}
 }
 
-func TestLeader_SendsQuorumCommitAtOnceToTheWritersServer(t *testing.T) {
+func TestLeader_NotifiesTheWritersServerOfACommitBeforeItsAck(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Forwarded{3}).step(Flush{}).step(Logged{z}).step(Flush{})
 	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
@@ -161,7 +161,7 @@ func TestLeader_SendsQuorumCommitAtOnceToTheWritersServer(t *testing.T) {
 	}
 }
 
-func TestLeader_StepsDownWithoutWaitingForItsFullBacklog(t *testing.T) {
+func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion)
 	r.l.o.CacheBytes, r.l.o.WindowBytes = 0, 1000
 	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)

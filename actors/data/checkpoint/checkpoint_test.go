@@ -60,8 +60,9 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 	return d, func(s *znode.Snapshot) { sys.Root.Send(pid, &Save{Snapshot: s, ReplyTo: tree}) }, told, busy
 }
 
-// TestWriter_SavesThenTrims: when a checkpoint is on disk, the log may remove the records up to the checkpoint before.
-func TestWriter_SavesThenTrims(t *testing.T) {
+// TestWriter_TrimsTheWALOnlyAfterTheCheckpointIsOnDisk: when a checkpoint is on disk, the log may remove the records up
+// to the checkpoint before.
+func TestWriter_TrimsTheWALOnlyAfterTheCheckpointIsOnDisk(t *testing.T) {
 	d, save, told, busy := writer(t, 7)
 	acl := wire.OpenACL
 	z := &schema.Znode{Data: []byte("x"), ACL: &acl, Czxid: 3}

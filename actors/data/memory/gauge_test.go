@@ -24,7 +24,7 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 		}
 	}
 	if g.FullPercent = 0; !g.step(120) || g.level != high {
-		t.Errorf("with FullPercent disabled: unexpected level %d", g.level)
+		t.Errorf("with FullPercent disabled: level = %d, want a change to %d", g.level, high)
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(held()))
 	g.FullPercent = RefusePercent

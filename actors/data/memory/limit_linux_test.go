@@ -73,11 +73,11 @@ func TestUsedPercent_FollowsTheMemoryLimit(t *testing.T) {
 	needed := UsedBytes()
 	debug.SetMemoryLimit(2 * needed)
 	if full, room := UsedPercent(), Headroom(); full < 45 || full > 55 || room < needed/2 || room > needed {
-		t.Errorf("at half the limit: usage = %d%%, headroom = %d of %d bytes", full, room, 2*needed)
+		t.Errorf("at half the limit: usage = %d%%, headroom = %d of %d bytes, want about 50%% and a quarter to half of the bytes", full, room, 2*needed)
 	}
 	debug.SetMemoryLimit(needed)
 	if full, room := UsedPercent(), Headroom(); full < 95 || room != 0 {
-		t.Errorf("at the limit: usage = %d%%, headroom = %d bytes", full, room)
+		t.Errorf("at the limit: usage = %d%%, headroom = %d bytes, want at least 95%% and no headroom", full, room)
 	}
 }
 
@@ -88,6 +88,6 @@ func TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	debug.SetMemoryLimit(2 * held())
 	if full, room := UsedPercent(), Headroom(); full >= RefusePercent || room == 0 {
-		t.Errorf("an empty server uses %d%% of %d bytes, and has a headroom of %d", full, GoMemoryLimit(), room)
+		t.Errorf("an empty server uses %d%% of %d bytes with a headroom of %d, want less than RefusePercent and some headroom", full, GoMemoryLimit(), room)
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"troupe/wire"
 )
 
-// TestTree_ForgetsConnectionAttachedAfterItsDetach: a connection is forgotten if it is attached after its client has
-// hung up.
-func TestTree_ForgetsConnectionAttachedAfterItsDetach(t *testing.T) {
+// TestTree_DropsConnectionThatClosedDuringItsHandshake: a connection is forgotten if it is attached after its client
+// has hung up.
+func TestTree_DropsConnectionThatClosedDuringItsHandshake(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(Options{Tree: znode.New(), Log: zerolog.Nop()}) }))

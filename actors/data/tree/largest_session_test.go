@@ -33,11 +33,11 @@ func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 	}
 	apply(2, &wire.CloseSession{})
 	if tree.largest != (largest{1, 2 * minTrackedEphemerals}) {
-		t.Errorf("after the largest session was closed: largest = %+v", tree.largest)
+		t.Errorf("after the largest session was closed: largest = %+v, want session 1", tree.largest)
 	}
 	apply(1, &wire.CloseSession{})
 	if tree.largest != (largest{}) {
-		t.Errorf("with few ephemerals left: %+v", tree.largest)
+		t.Errorf("with few ephemerals left: largest = %+v, want none", tree.largest)
 	}
 	before := memory.UsedBytes()
 	if memory.SetMaxEphemerals(1 << 30); memory.UsedBytes()-before < 1<<36 {

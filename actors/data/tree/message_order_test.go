@@ -69,7 +69,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 		return m.Replies[0]
 	}
 	if n := reply(5, before).Body.(*wire.StatReply).Stat.NumChildren; n != ephemerals+1 {
-		t.Errorf("%d znodes while the ephemerals are being deleted, not %d", n, ephemerals+1)
+		t.Errorf("read %d children while the ephemerals are being deleted, want all %d", n, ephemerals+1)
 	}
 	reply(7, before+2)
 	if p, ok := wait.For(t, got).(*responder.SessionList); !ok || len(p.Sessions) != 1 {
@@ -114,7 +114,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 	}
 	for i := range 2 * lists {
 		if r := wait.For(t, replies); r.Xid != wire.Xid(i) || int(r.Zxid) != znodes+i/2 {
-			t.Fatalf("reply %d is to request %d, after %d writes", i, r.Xid, int(r.Zxid)-znodes)
+			t.Fatalf("reply %d has xid %d and shows %d writes, want xid %d and %d writes", i, r.Xid, int(r.Zxid)-znodes, i, i/2)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 	system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocal, Request: m, Body: e.Bytes()}}})
 	system.Root.Send(pid, &responder.Requests{Conn: 2, Items: []responder.QueuedRequest{{Xid: 2, Request: &wire.GetData{Path: "/"}}}})
 	if first, second := wait.For(t, replies), wait.For(t, replies); first.Xid != 2 || second.Xid != 1 {
-		t.Errorf("replies are in the wrong order: xid %d, then xid %d", first.Xid, second.Xid)
+		t.Errorf("got replies with xids %d and %d, want the read (2) before the dry run (1)", first.Xid, second.Xid)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 			t.Fatal(err)
 		}
 		if tree.saving != c.due {
-			t.Errorf("%d replayed records and 10 more: a checkpoint is written: %v", c.behind, tree.saving)
+			t.Errorf("%d replayed records and 10 more: checkpoint started = %v, want %v", c.behind, tree.saving, c.due)
 		}
 	}
 }

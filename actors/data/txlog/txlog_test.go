@@ -216,7 +216,7 @@ func TestLog_LargeWritesAreSplit(t *testing.T) {
 	for _, last := range []wire.Zxid{3, 5, 6} {
 		w := wait.For(t, b.disk.writes)
 		if z := w.entries[len(w.entries)-1].Zxid; z != last {
-			t.Fatalf("%d entries up to %v in one write, not up to %v", len(w.entries), z, last)
+			t.Fatalf("one write has %d entries up to zxid %v, want up to %v", len(w.entries), z, last)
 		}
 		w.done <- nil
 		b.durable(last)
@@ -250,7 +250,7 @@ func TestLog_WritesEveryEntryOnceInOrder(t *testing.T) {
 			next++
 		}
 		if len(b.disk.writes) > 0 {
-			t.Fatal("two writes at once")
+			t.Fatal("a second disk write started while the first was in progress")
 		}
 		w.done <- nil
 		b.durable(next - 1)
@@ -405,9 +405,10 @@ func (*manyEpochs) EpochEnds(wire.Zxid) (ends []wire.Zxid, err error) {
 	return ends, nil
 }
 
-// TestLog_ReportsEpochEndsWithoutGap: the reported epoch ends are contiguous. Otherwise a server that was down during
-// many elections, and whose last record is from an epoch in the gap, would be treated as having a diverged log.
-func TestLog_ReportsEpochEndsWithoutGap(t *testing.T) {
+// TestLog_ReportsLastZxidPerEpochWithoutSkippingEpochs: the reported epoch ends are contiguous. Otherwise a server that
+// was down during many elections, and whose last record is from an epoch in the gap, would be treated as having a
+// diverged log.
+func TestLog_ReportsLastZxidPerEpochWithoutSkippingEpochs(t *testing.T) {
 	ends := (&Log{disk: &manyEpochs{}}).position().EpochEnds
 	for i, end := range ends {
 		if end.Epoch() != 100-wire.Epoch(i) {

@@ -84,18 +84,18 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 func TestOldServerClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
 	var s clientActivity
 	if s.openPortReason(0) != "" {
-		t.Error("nobody was there")
+		t.Error("the takeover is refused although no client activity was seen")
 	}
 	s.record(apache.ForeignWrite{Zxid: wire.MakeZxid(2, 1), Session: 1 << 56})
 	if why := s.openPortReason(2); !strings.Contains(why, "server 1") {
 		t.Errorf("got %q, want a text with \"server 1\"", why)
 	}
 	if s.openPortReason(3) != "" {
-		t.Error("the leader was restarted since, and all servers before it")
+		t.Error("the takeover is refused for client activity in an earlier epoch")
 	}
 	s.at = s.at.Add(-recentWriteWindow - time.Second)
 	s.record(s.ForeignWrite)
 	if s.openPortReason(2) != "" {
-		t.Error("it is long ago")
+		t.Error("the takeover is refused for client activity older than recentWriteWindow")
 	}
 }

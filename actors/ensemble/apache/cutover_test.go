@@ -52,11 +52,11 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 				t.Errorf("%d: %v requests wait, want %v", i, got, want)
 			}
 		case <-time.After(20 * time.Second):
-			t.Fatal("nothing comes")
+			t.Fatal("timed out waiting for the follower's message")
 		}
 	}
 	if role != "" || f.rejoining || f.serving {
-		t.Errorf("role %q, quiet %v, serving %v", role, f.rejoining, f.serving)
+		t.Errorf("mode = %q, rejoining = %v, serving = %v; want no mode, and neither rejoining nor serving", role, f.rejoining, f.serving)
 	}
 }
 
@@ -84,14 +84,14 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 	f.onCutover(mute{}, apache.Cutover{Zxid: 7})
 	f.onRejoinTimeout(mute{}, &rejoinTimeout{f.since})
 	if role != "leader" {
-		t.Errorf("the mode is %q", role)
+		t.Errorf("mode = %q, want leader", role)
 	}
 }
 
-// TestFollower_StopsBufferingRequestsAfterEarlyRejoin: a server that starts in the middle of a takeover sees the Vote
-// marker while it catches up, and rejoins as a voter before it has served a client. It must then stop buffering
-// requests.
-func TestFollower_StopsBufferingRequestsAfterEarlyRejoin(t *testing.T) {
+// TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing: a server that starts in the middle of a takeover
+// sees the Vote marker while it catches up, and rejoins as a voter before it has served a client. It must then stop
+// buffering requests.
+func TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing(t *testing.T) {
 	var role string
 	f := rejoining(&role)
 	f.leaderConn, f.learner = &leaderConn{}, apache.New(apache.Options{IsVoter: true})
@@ -102,6 +102,6 @@ func TestFollower_StopsBufferingRequestsAfterEarlyRejoin(t *testing.T) {
 	f.onEpochAccepted(mute{})
 	f.forward(mute{}, &sessions.Touch{Session: 1})
 	if role != "observer" || len(f.held) > 0 {
-		t.Errorf("the mode is %q, and %d requests wait", role, len(f.held))
+		t.Errorf("mode = %q with %d buffered requests, want observer and none", role, len(f.held))
 	}
 }

@@ -84,11 +84,11 @@ func TestElection_EchoesVotesOfApacheServers(t *testing.T) {
 					t.Errorf("vote %d is for server %d, not %d", i+1, got, want)
 				}
 			case <-ctx.Done():
-				t.Fatal("it does not vote")
+				t.Fatal("timed out waiting for this server's vote")
 			}
 		}
 		if p.over.Load() != over {
-			t.Errorf("the old ensemble has handed over: %t, by the list\n%s", !over, list)
+			t.Errorf("cutover detected = %t, want the opposite for the membership\n%s", !over, list)
 		}
 		cancel()
 	}

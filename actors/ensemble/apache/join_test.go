@@ -101,7 +101,7 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok && string(s.Password) == string(zookeeper.SessionPassword(7)) {
 		return
 	}
-	t.Errorf("epoch %d, the tree stands at %v", j.Epoch(), tree.AppliedZxid())
+	t.Errorf("got epoch %d and a tree at zxid %v, want the leader's epoch and snapshot", j.Epoch(), tree.AppliedZxid())
 }
 
 // TestJoin_CopiesNoSnapshotAfterTakeover: the old ensemble still runs, but another new server already leads the new

@@ -28,9 +28,9 @@ func txn(e *wire.Encoder, at wire.Zxid, id wire.SessionID, op wire.OpCode, body 
 	peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketInform, Zxid: at, Data: b.Bytes()})
 }
 
-// TestEnsemble_WatchReportsWriteAfterCutover: a session that the old ensemble expires after the takeover is ignored,
-// but a new client session is reported.
-func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
+// TestEnsemble_DetectsClientWriteAtOldEnsembleAfterCutover: a session that the old ensemble expires after the takeover
+// is ignored, but a new client session is reported.
+func TestEnsemble_DetectsClientWriteAtOldEnsembleAfterCutover(t *testing.T) {
 	const cut = wire.Zxid(3<<32 + 5)
 	address := fakeLeader(t, func(e *wire.Encoder) {
 		peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketDiff, Zxid: cut})
@@ -81,7 +81,7 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 			t.Fatal(err)
 		}
 		if seen, _ := e.listen(t.Context(), j, cut, nil); (seen.Zxid != 0) != divided {
-			t.Errorf("the leader's list has server %d: %+v", id, seen)
+			t.Errorf("with server %d in the leader's membership: got client write %+v, want one reported: %t", id, seen, divided)
 		}
 	}
 }

@@ -104,10 +104,10 @@ func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 	}
 	o := newWatchedDir(t)
 	if r := <-o.ask(nil, 300*time.Millisecond); r.err == nil || errors.Is(r.err, ErrInProgress) {
-		t.Errorf("no server looks at the request: %v", r.err)
+		t.Errorf("without a running server: error = %v, want a final error", r.err)
 	}
 	if _, err := os.Stat(filepath.Join(o.dir, requestFileName)); err == nil {
-		t.Error("the request stays, and a server would take over later")
+		t.Error("the request file remains, so a server would take over later")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 		t.Errorf("request after the restart = %+v, want a resumed reconfiguration", m)
 	}
 	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrInProgress) {
-		t.Errorf("a second takeover begins: %+v", r)
+		t.Errorf("a second takeover request got %+v, want ErrInProgress", r)
 	}
 	m.Result <- answer{FailureReason: "lost"}
 	if err := o.outcome(); err == nil || err.Error() != "lost" {
@@ -148,7 +148,7 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	interrupted := time.Now()
 	close(interrupt)
 	if _, ok := (<-o.told).(*CancelTakeover); !ok {
-		t.Error("the actor is not told")
+		t.Error("the actor got no CancelTakeover after the interrupt")
 	}
 	m.Result <- answer{FailureReason: "interrupted"}
 	r := <-asked

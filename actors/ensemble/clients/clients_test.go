@@ -7,15 +7,15 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded: local sessions that are handed over just after a role has ended
-// belong to the next role.
-func TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded(t *testing.T) {
+// TestOwnLocalSessions_IsIgnoredByAStoppedLeaderOrFollower: local sessions that are handed over just after a role has
+// ended belong to the next role.
+func TestOwnLocalSessions_IsIgnoredByAStoppedLeaderOrFollower(t *testing.T) {
 	local := NewLocalSessions(LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, Logger: zerolog.Nop()})
 	ended, next := New(1, nil, true), New(2, nil, true)
 	ended.End()
 	ended.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	next.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	if ended.local != nil || next.local != local {
-		t.Errorf("the local sessions are used by the role that has ended: %v, by the next one: %v", ended.local != nil, next.local != nil)
+		t.Errorf("local sessions owned by the ended role = %v, by the next role = %v; want false and true", ended.local != nil, next.local != nil)
 	}
 }

@@ -43,7 +43,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	better := &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 2, LogPosition: has(6), Electable: true}
 	s.SendToActor(&Received{From: 2, Notification: better})
 	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 2 {
-		t.Errorf("this server joins server %d, not 2", e.Leader)
+		t.Errorf("elected server %d, want 2", e.Leader)
 	}
 
 	// The elected leader steps down.
@@ -51,7 +51,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	lost.Leader = wire.Nobody
 	s.SendToActor(&Received{From: 2, Notification: &lost})
 	if f := actortest.NextMessage[*LeaderLost](s.Parent); f.ReportedBy != 2 {
-		t.Errorf("server %d is lost, not 2", f.ReportedBy)
+		t.Errorf("LeaderLost names server %d, want 2", f.ReportedBy)
 	}
 }
 
@@ -68,6 +68,6 @@ func TestElector_SilentVoterDelaysElectionOnlyBriefly(t *testing.T) {
 	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)})
 	s.SendToActor(&Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1, LogPosition: has(5), Electable: true}})
 	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 1 {
-		t.Errorf("server %d leads, not 1", e.Leader)
+		t.Errorf("elected server %d, want 1", e.Leader)
 	}
 }

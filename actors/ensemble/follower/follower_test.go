@@ -44,7 +44,7 @@ func newBench(t *testing.T) *bench {
 	actortest.NextMessage[*tree.ListSessions](b.tree)
 	info := actortest.NextPeerMessage[*peermsg.FollowerInfo](b.leader)
 	if info.JoinID != join || !info.Voter || len(info.AttachedSessions) != 1 || info.AttachedSessions[0].Session != 5 {
-		t.Fatalf("unexpected join request: %+v", info)
+		t.Fatalf("got join request %+v, want a voter with the current JoinID and session 5 attached", info)
 	}
 	return b
 }

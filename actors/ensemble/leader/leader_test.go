@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
@@ -21,20 +22,15 @@ import (
 	"troupe/wire/schema"
 )
 
+// receive returns the next message from a channel. The test fails unless it is a T.
 func receive[T any](t *testing.T, from <-chan any) T {
 	t.Helper()
-	for {
-		select {
-		case m := <-from:
-			if v, ok := m.(T); ok {
-				return v
-			}
-			t.Fatalf("got %T: %+v; want another message type", m, m)
-		case <-time.After(20 * time.Second):
-			var want T
-			t.Fatalf("got no %T", want)
-		}
+	m := wait.For(t, from)
+	v, ok := m.(T)
+	if !ok {
+		t.Fatalf("got %T %+v, want %T", m, m, v)
 	}
+	return v
 }
 
 // bench is a leader under test, with a log and a tree that record the messages they get.
@@ -203,7 +199,7 @@ func TestLeader_ReleasesRetainedWALOnceTheLearnerJoins(t *testing.T) {
 	}
 }
 
-func TestLeader_SyncPointIsTheLastProposed(t *testing.T) {
+func TestLeader_SyncWaitsForTheLastProposedZxid(t *testing.T) {
 	b := newBench(t, 10, nil, nil)
 	b.send(&responder.Sync{Conn: 1, Xid: 5, Path: "/s"})
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(1, 9, 1), newRequest(1, 9, 2)}})

@@ -55,14 +55,14 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 		}()
 		release, err := l.export(zab.SendSnapshot{Peer: 2}, to, func(peermsg.PeerMessage) {})
 		if (release != nil) != c.keeps || (released == 0) != c.keeps || !errors.Is(err, c.err) {
-			t.Errorf("%s: WAL retained = %v, released %d times, error = %v", name, release != nil, released, err)
+			t.Errorf("%s: WAL retained = %v, released %d times, error = %v; want retained = %v and error %v", name, release != nil, released, err, c.keeps, c.err)
 		}
 	}
 }
 
-// TestTransfer_StartsAfterEarlierMessages: the learner is told that its history has diverged before the snapshot arrives.
-// Otherwise it would not quarantine its own data.
-func TestTransfer_StartsAfterEarlierMessages(t *testing.T) {
+// TestTransfer_SnapshotDoesNotOvertakeEarlierMessages: the learner is told that its history has diverged before the
+// snapshot arrives. Otherwise it would not quarantine its own data.
+func TestTransfer_SnapshotDoesNotOvertakeEarlierMessages(t *testing.T) {
 	s := actortest.New(t)
 	senders, servers := s.Senders(2)
 	l := New(Options{Senders: senders, ExportSnapshot: func() (SnapshotExport, func(), error) { return &twoChunks{}, func() {}, nil }})

@@ -13,8 +13,9 @@ import (
 	"troupe/wire"
 )
 
-// TestLeader_LogsWhatAnUpgradeWaitsFor: the servers are logged once, and only after the time that a restart may take.
-func TestLeader_LogsWhatAnUpgradeWaitsFor(t *testing.T) {
+// TestLeader_LogsWhichServersBlockAnUpgrade: the servers are logged once, and only after the time that a restart may
+// take.
+func TestLeader_LogsWhichServersBlockAnUpgrade(t *testing.T) {
 	var log bytes.Buffer
 	l := New(Options{TickTime: time.Second, Logger: zerolog.New(&log), Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{300}}}, Zab: zab.Options{Self: 1}})
 	l.zab.Step(zab.Start{}, nil)

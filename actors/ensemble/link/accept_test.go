@@ -122,9 +122,9 @@ func (g *connLimiter) count(place int) int {
 	return g.waiting[place]
 }
 
-// TestAdmit_LimitsBytesBeforeHello: a connection is cut if it sends too much before its Hello, in HTTP/2 frames that
-// are ignored or in one long message.
-func TestAdmit_LimitsBytesBeforeHello(t *testing.T) {
+// TestAdmit_LimitsBytesReadBeforeTheHandshake: a connection is cut if it sends too much before its Hello, in HTTP/2
+// frames that are ignored or in one long message.
+func TestAdmit_LimitsBytesReadBeforeTheHandshake(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	c := raw(t, a)

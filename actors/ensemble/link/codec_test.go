@@ -60,7 +60,7 @@ func TestCodec_IsCompatibleWithProtobuf(t *testing.T) {
 		}
 		var theirs remote.RemoteMessage
 		if err := proto.Unmarshal(out.Materialize(), &theirs); err != nil || !proto.Equal(m, &theirs) {
-			t.Errorf("%s: protobuf reads %v, %v", name, &theirs, err)
+			t.Errorf("%s: protobuf decoded %v, %v; want the original message", name, &theirs, err)
 		}
 		b, err := proto.Marshal(m)
 		if err != nil {
@@ -73,7 +73,7 @@ func TestCodec_IsCompatibleWithProtobuf(t *testing.T) {
 			}
 			var ours remote.RemoteMessage
 			if err := c.Unmarshal(parts, &ours); err != nil || !proto.Equal(m, &ours) {
-				t.Errorf("%s in pieces of %d: %v", name, n, err)
+				t.Errorf("%s in pieces of %d bytes: error = %v, want none and the original message", name, n, err)
 			}
 		}
 	}

@@ -123,8 +123,8 @@ func TestConnect_EndsWithItsContext(t *testing.T) {
 	}
 }
 
-// TestConnect_ClosesSecondConnection: if two attempts succeed, the later connection is closed.
-func TestConnect_ClosesSecondConnection(t *testing.T) {
+// TestConnect_ClosesTheLaterOfTwoSuccessfulDials: if two attempts succeed, the later connection is closed.
+func TestConnect_ClosesTheLaterOfTwoSuccessfulDials(t *testing.T) {
 	var tried atomic.Int32
 	begun := make(chan struct{})
 	nears, fars := [2]net.Conn{}, [2]net.Conn{}

@@ -10,9 +10,9 @@ import (
 	"troupe/actors/inject"
 )
 
-// TestPanic_ActorIsReplaced: after a panic in the link's actor, the peer sees the link go down, and
-// come up again with the next actor.
-func TestPanic_ActorIsReplaced(t *testing.T) {
+// TestPanic_LinkReconnectsAfterItsActorIsRestarted: after a panic in the link's actor, the peer sees the link go down,
+// and come up again with the next actor.
+func TestPanic_LinkReconnectsAfterItsActorIsRestarted(t *testing.T) {
 	_, a, b := pair(t, setup{})
 	a.system.Root.Send(a.links[2].pid, &inject.Crash{Reason: "a test"})
 	wait.Until(t, "the failure is logged", func() bool { return strings.Contains(a.log.String(), "actor failed") })

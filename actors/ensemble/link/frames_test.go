@@ -18,7 +18,7 @@ func FuzzFrames(f *testing.F) {
 		total := 0
 		_ = eachMessage(payload, func(m []byte) error { total += len(m) + 1; return nil })
 		if total > len(payload) {
-			t.Errorf("messages take %d bytes of a payload of %d", total, len(payload))
+			t.Errorf("the messages have %d bytes, want at most the payload's %d", total, len(payload))
 		}
 		if h, err := readHeartbeat(payload); err == nil {
 			if again, err := readHeartbeat(h.append(nil)); err != nil || again != h {

@@ -103,7 +103,7 @@ func TestLink_LogsRefusalsOnce(t *testing.T) {
 		wait.Until(t, "three refusals", func() bool { return s.net.Counters().StreamsRefused.Load() >= 3 })
 		for _, line := range []string{"peer_rejected", "rejected_by_peer"} {
 			if n := strings.Count(s.log.String(), line); n > 1 {
-				t.Errorf("server %d logs this %d times: %s", s.id, n, line)
+				t.Errorf("server %d logged %d lines with %s, want at most 1", s.id, n, line)
 			}
 		}
 	}
@@ -179,9 +179,9 @@ func TestLink_RejectsDuplicateServerID(t *testing.T) {
 	exchange(t, a, second)
 }
 
-// TestLink_RecoversQuicklyFromSilentRestart: a peer's old process vanishes without a FIN or RST. Its new process gets the link long
-// before PeerTimeout.
-func TestLink_RecoversQuicklyFromSilentRestart(t *testing.T) {
+// TestLink_ReconnectsQuicklyIfPeerRestartsWithoutClosingItsSockets: a peer's old process vanishes without a FIN or RST.
+// Its new process gets the link long before PeerTimeout.
+func TestLink_ReconnectsQuicklyIfPeerRestartsWithoutClosingItsSockets(t *testing.T) {
 	t.Parallel()
 	o := setup{timeout: 10 * waitTimeout} // a long timeout, so that the test fails if recovery depends on it
 	f := newTestNetwork()

@@ -201,8 +201,8 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	}
 }
 
-// TestGuard_UnaryCallsAreRefused: unary gRPC calls are refused, because their handlers in Proto.Actor's remote panic.
-func TestGuard_UnaryCallsAreRefused(t *testing.T) {
+// TestGuard_RefusesUnaryGRPCCalls: unary gRPC calls are refused, because their handlers in Proto.Actor's remote panic.
+func TestGuard_RefusesUnaryGRPCCalls(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	conn, err := grpc.NewClient("passthrough:///"+a.net.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -284,7 +284,7 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 			meet(t, a, b)
 			exchange(t, a, b)
 			if n := len(a.links[2].got); n > 0 {
-				t.Errorf("%d messages were delivered", n)
+				t.Errorf("%d messages were delivered, want none", n)
 			}
 		})
 	}

@@ -48,8 +48,9 @@ func TestLink_DeliversInOrder(t *testing.T) {
 	}
 }
 
-// TestLink_DeliversAnyLength sends messages with sizes around the fragmentation threshold, with short ones in between.
-func TestLink_DeliversAnyLength(t *testing.T) {
+// TestLink_DeliversMessagesOfAnySize sends messages with sizes around the fragmentation threshold, with short ones in
+// between.
+func TestLink_DeliversMessagesOfAnySize(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	random := make([]byte, 9<<20)
@@ -226,7 +227,7 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 			here, there := receive(t, "down here", a.links[2].downs), receive(t, "down there", b.links[1].downs)
 			// One side reports the silence, and the other one only that a stream has ended.
 			if !strings.Contains(here.Error()+there.Error(), "received") {
-				t.Errorf("down for another reason: %v, %v", here, there)
+				t.Errorf("the link went down with %v and %v, want a receive timeout on one side", here, there)
 			}
 			for _, w := range ways {
 				f.blackhole(w[0], w[1], false)
@@ -253,7 +254,7 @@ func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 		t.Errorf("got %v, want an error and a text with \"received nothing for 1001 ms\"", err)
 	}
 	if err := say(101, 10_002); !errors.Is(err, errBadFrame) {
-		t.Errorf("a heartbeat acknowledges a frame that was not sent: %v", err)
+		t.Errorf("a heartbeat acknowledges a frame that was not sent: error = %v, want errBadFrame", err)
 	}
 }
 
@@ -322,9 +323,9 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	}
 }
 
-// TestLink_ActorIsReplaced: when the link actor is replaced, as happens when the replica restarts, the peer sees the
-// link go down and come up again.
-func TestLink_ActorIsReplaced(t *testing.T) {
+// TestLink_ReconnectsAfterItsActorIsReplaced: when the link actor is replaced, as happens when the replica restarts,
+// the peer sees the link go down and come up again.
+func TestLink_ReconnectsAfterItsActorIsReplaced(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	for range 5 {

@@ -6,9 +6,9 @@ import (
 	"troupe/wire"
 )
 
-// TestNetwork_SenderExistsOnlyWhilePeerIsListed: while a peer is repeatedly added and removed, it has a sender process
-// exactly when it is in the peer table. Otherwise messages for it could be lost.
-func TestNetwork_SenderExistsOnlyWhilePeerIsListed(t *testing.T) {
+// TestNetwork_HasASenderExactlyWhileThePeerIsRegistered: while a peer is repeatedly added and removed, it has a sender
+// process exactly when it is in the peer table. Otherwise messages for it could be lost.
+func TestNetwork_HasASenderExactlyWhileThePeerIsRegistered(t *testing.T) {
 	a := newTestNetwork().start(t, 1, []wire.ServerID{2}, setup{})
 	done := make(chan struct{})
 	go func() {
@@ -29,14 +29,14 @@ func TestNetwork_SenderExistsOnlyWhilePeerIsListed(t *testing.T) {
 		_, hasSender := a.system.ProcessRegistry.GetLocal("sender-to-" + nameOf(3))
 		a.net.peers.mu.RUnlock()
 		if listed != hasSender {
-			t.Fatalf("the server is listed: %t, it has a sender: %t", listed, hasSender)
+			t.Fatalf("peer listed = %t, has a sender = %t; want them equal", listed, hasSender)
 		}
 	}
 }
 
-// TestNetwork_RelinksQuicklyReaddedPeer: a peer is removed and added again while a stream to it is still open or
-// opening. The next link to that peer still comes up.
-func TestNetwork_RelinksQuicklyReaddedPeer(t *testing.T) {
+// TestNetwork_ReconnectsToPeerThatIsRemovedAndAddedAgain: a peer is removed and added again while a stream to it is
+// still open or opening. The next link to that peer still comes up.
+func TestNetwork_ReconnectsToPeerThatIsRemovedAndAddedAgain(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a := f.start(t, 1, []wire.ServerID{2}, setup{})
@@ -91,9 +91,9 @@ func TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds(t *testing.T) {
 	}
 }
 
-// TestNetwork_LateDialDoesNotBlockNextLink: actors stop asynchronously, so a link may redial after its peer has been
-// removed. That dial must not keep the next link to the same peer from coming up.
-func TestNetwork_LateDialDoesNotBlockNextLink(t *testing.T) {
+// TestNetwork_DialAfterPeerRemovalDoesNotBlockReconnecting: actors stop asynchronously, so a link may redial after its
+// peer has been removed. That dial must not keep the next link to the same peer from coming up.
+func TestNetwork_DialAfterPeerRemovalDoesNotBlockReconnecting(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a := f.start(t, 1, nil, setup{})

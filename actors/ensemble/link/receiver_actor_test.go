@@ -62,7 +62,7 @@ func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 	waiting := func() int { return new(supervise.MailboxProbe).QueueLength(process) }
 	wait.Until(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
 	if n, frames := written.Load(), waiting(); n > flowWindow+maxBatch || frames != 1 {
-		t.Errorf("%d bytes were sent, and %d frames are in the mailbox", n, frames)
+		t.Errorf("%d bytes were sent and %d frames are in the mailbox, want at most %d bytes and 1 frame", n, frames, flowWindow+maxBatch)
 	}
 	close(free)
 	for _, s := range senders {

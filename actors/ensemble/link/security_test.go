@@ -158,7 +158,7 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 			})
 			for _, s := range []*testServer{a, b} {
 				if log := s.log.String(); strings.Contains(log, "link up") || strings.Count(log, "\n") > 8 {
-					t.Errorf("there is a link, or there are too many lines:\n%s", log)
+					t.Errorf("want no link and at most 8 log lines, got:\n%s", log)
 				}
 			}
 		})
@@ -208,13 +208,13 @@ func TestSecurity_TheSecretIsNeverSent(t *testing.T) {
 	}
 }
 
-func TestFromSecret_IsDeterministicAndRejectsEmpty(t *testing.T) {
+func TestAuthBySecret_DerivesStableKeyAndRejectsEmptySecret(t *testing.T) {
 	t.Parallel()
 	if _, err := AuthBySecret(nil); err == nil {
 		t.Error("an empty secret is accepted")
 	}
 	if s, other := secret(t, aSecret), secret(t, aSecret); !s.secrets().accepted[0].Equal(other.secrets().accepted[0]) {
-		t.Error("one secret gives two keys")
+		t.Error("deriving from the same secret twice gave different keys")
 	}
 }
 

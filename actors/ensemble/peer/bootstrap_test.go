@@ -64,9 +64,9 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 	}
 }
 
-// TestPeer_ResetsEpochsOnlyForStandalonePeer: a read-only member also shows data at its client port. That must not
-// reset the epochs of a server of the same ensemble, which may be needed for the quorum.
-func TestPeer_ResetsEpochsOnlyForStandalonePeer(t *testing.T) {
+// TestPeer_ResetsEpochsOnlyIfThePeerWithDataRunsStandalone: a read-only member also shows data at its client port. That
+// must not reset the epochs of a server of the same ensemble, which may be needed for the quorum.
+func TestPeer_ResetsEpochsOnlyIfThePeerWithDataRunsStandalone(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		s := actortest.New(t)
 		log, electing := s.Recorder("the log", nil), s.Recorder("the elector", nil)

@@ -19,9 +19,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestPeer_SessionUpgradeCommittedBeforeServingIsKept: the upgrade of a local session commits under a role that ends before
-// this server serves. After the session has ended, it must not become local again.
-func TestPeer_SessionUpgradeCommittedBeforeServingIsKept(t *testing.T) {
+// TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal: the upgrade of a local session commits under a role that
+// ends before this server serves. After the session has ended, it must not become local again.
+func TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal(t *testing.T) {
 	s := actortest.New(t)
 	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
 	admitted := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 60_000, Password: []byte("a")}, true, local.Now()).(sessions.Attach)

@@ -11,9 +11,9 @@ import (
 	"troupe/actors/ensemble/role"
 )
 
-// TestPeer_DisconnectGoesStraightToTheRole: a link reports a disconnect directly to the role. If the report went
-// through the peer, messages from the next connection could overtake it.
-func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
+// TestPeer_LinkReportsDisconnectDirectlyToLeaderOrFollower: a link reports a disconnect directly to the role. If the
+// report went through the peer, messages from the next connection could overtake it.
+func TestPeer_LinkReportsDisconnectDirectlyToLeaderOrFollower(t *testing.T) {
 	root := actor.NewActorSystem().Root
 	got := make(chan any, 10)
 	current := root.Spawn(actor.PropsFromFunc(func(c actor.Context) { got <- c.Message() }))
@@ -37,10 +37,10 @@ func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
 	}
 }
 
-// TestPeer_RoleLearnsOfDisconnectBeforeReconnect: a link goes down before a role starts, and comes back before the peer
-// has handled the disconnect. The role must learn of the disconnect first, or it would drop the server that has just
-// joined.
-func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
+// TestPeer_LeaderOrFollowerSeesDisconnectBeforeReconnect: a link goes down before a role starts, and comes back before
+// the peer has handled the disconnect. The role must learn of the disconnect first, or it would drop the server that
+// has just joined.
+func TestPeer_LeaderOrFollowerSeesDisconnectBeforeReconnect(t *testing.T) {
 	s := actortest.New(t)
 	current := s.Recorder("the role", nil)
 	p, losses := New(Options{}), new(atomic.Int32)
@@ -61,7 +61,7 @@ func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
 	})
 	s.SendToActor(lost)
 	if to := actortest.NextMessage[*actor.PID](s.Parent); to != p.role {
-		t.Errorf("the link's messages go to %v", to)
+		t.Errorf("the link delivers to %v, want the role %v", to, p.role)
 	}
 	if m := actortest.NextMessage[*role.PeerDisconnected](current); m.Peer != 2 {
 		t.Errorf("role got %+v, want the disconnect of peer 2", m)

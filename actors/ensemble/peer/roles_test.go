@@ -68,13 +68,13 @@ func next[T any](t *testing.T, s *actortest.Harness) T {
 			return m
 		case *Unavailable:
 		default:
-			t.Fatalf("the replica gets %T %+v", m, m)
+			t.Fatalf("the replica got %T %+v, want %T", m, m, *new(T))
 		}
 	}
 }
 
-// TestPeer_StartsElectionWhenRoleEnds: after role.Ended, the peer starts a new election.
-func TestPeer_StartsElectionWhenRoleEnds(t *testing.T) {
+// TestPeer_StartsElectionWhenLeaderOrFollowerStops: after role.Ended, the peer starts a new election.
+func TestPeer_StartsElectionWhenLeaderOrFollowerStops(t *testing.T) {
 	s, log, modes := startStandalone(t)
 	actortest.NextMessage[*txlog.Flush](log)
 	first := next[*Serving](t, s)
@@ -85,13 +85,13 @@ func TestPeer_StartsElectionWhenRoleEnds(t *testing.T) {
 		t.Error("the ended role serves again, want a new role")
 	}
 	if got := []string{<-modes, <-modes, <-modes}; !slices.Equal(got, []string{"standalone", "", "standalone"}) {
-		t.Errorf("the server's modes were %q", got)
+		t.Errorf("modes = %q, want standalone, none, standalone", got)
 	}
 }
 
-// TestPeer_HaltsIfNoQuorumAgreesOnATree: after a digest mismatch in which no quorum has the same tree, the server
+// TestPeer_HaltsIfNoQuorumHasTheSameDigest: after a digest mismatch in which no quorum has the same tree, the server
 // starts no new election, and reports why.
-func TestPeer_HaltsIfNoQuorumAgreesOnATree(t *testing.T) {
+func TestPeer_HaltsIfNoQuorumHasTheSameDigest(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	s.SendToActor(&role.Ended{Role: next[*Serving](t, s).Role, Halt: true, Reason: "for the test"})
 	next[*Suspended](t, s)
@@ -114,8 +114,8 @@ func TestPeer_RebuildsFromReceivedSnapshot(t *testing.T) {
 	}
 }
 
-// TestPeer_ShutdownStopsTheRoleFirst: the role ends before the peer answers Stopped.
-func TestPeer_ShutdownStopsTheRoleFirst(t *testing.T) {
+// TestPeer_ShutdownStopsLeaderOrFollowerFirst: the role ends before the peer answers Stopped.
+func TestPeer_ShutdownStopsLeaderOrFollowerFirst(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	next[*Serving](t, s)
 	s.SendToActor(&Shutdown{})
@@ -123,9 +123,9 @@ func TestPeer_ShutdownStopsTheRoleFirst(t *testing.T) {
 	next[*Stopped](t, s)
 }
 
-// TestPeer_OnlyTheLastElectionStartsARole: the peer may start a second election before it learns the result of the
+// TestPeer_IgnoresResultOfASupersededElection: the peer may start a second election before it learns the result of the
 // first. Only the second result counts, or two roles would write to the same log.
-func TestPeer_OnlyTheLastElectionStartsARole(t *testing.T) {
+func TestPeer_IgnoresResultOfASupersededElection(t *testing.T) {
 	s := actortest.New(t)
 	roles := make(map[string]bool)
 	log := s.Recorder("the log", func(c actor.Context) {
@@ -146,6 +146,6 @@ func TestPeer_OnlyTheLastElectionStartsARole(t *testing.T) {
 	next[*Suspended](t, s)
 	next[*Stopped](t, s)
 	if len(roles) != 1 {
-		t.Errorf("%d roles have written to the log", len(roles))
+		t.Errorf("%d roles have written to the log, want 1", len(roles))
 	}
 }

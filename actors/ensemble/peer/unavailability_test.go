@@ -47,9 +47,9 @@ func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerD
 // HasOnlyImportedData implements Ensemble.
 func (troubled) HasOnlyImportedData() bool { return false }
 
-// TestPeer_ReasonExplainsEachUnreachableServer: the reason says why each server is unreachable and, after a partial
-// restore, which servers were restored.
-func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
+// TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, after a
+// partial restore, which servers were restored.
+func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
 		t.Fatal(err)
@@ -63,12 +63,13 @@ func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
 		p.imported[2+id] = true
 	}
 	if got := p.unavailability().why; got != reason.PartialRestore.New("2 3", "1") {
-		t.Error(got)
+		t.Errorf("got reason %q, want PartialRestore for servers 2 and 3", got)
 	}
 }
 
-// TestPeer_ReasonNamesUnreachableLeader: if the others have a leader that this server can't reach, it says so, and why.
-func TestPeer_ReasonNamesUnreachableLeader(t *testing.T) {
+// TestUnavailableReason_NamesUnreachableLeader: if the others have a leader that this server can't reach, it says so,
+// and why.
+func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +97,7 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
 	if got := p.unavailability().why; got != reason.FormerQuorumLost.New("2 3") {
-		t.Error(got)
+		t.Errorf("got reason %q, want FormerQuorumLost for servers 2 and 3", got)
 	}
 }
 
@@ -114,12 +115,12 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: last, LostLog: last == 0}})
 		}
 		if got := p.unavailability().why; got != want {
-			t.Errorf("with the voters at zxid %v, unexpected reason: %s", last, got)
+			t.Errorf("with the voters at zxid %v: got reason %q, want %q", last, got, want)
 		}
 	}
 }
 
-func TestPeer_ReasonIsTheDataConflictThatPreventsAQuorum(t *testing.T) {
+func TestUnavailableReason_NamesDataConflictThatPreventsAQuorum(t *testing.T) {
 	conflict := reason.RestoreConflict.New("server 2 has live data")
 	p := New(Options{Self: 1, Ensemble: troubled{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
 		CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})

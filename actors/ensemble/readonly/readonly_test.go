@@ -11,12 +11,12 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestNew_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a client that
-// refuses read-only servers cannot reconnect. Their timeouts resume with the next leader.
-func TestNew_PausesLocalSessionTimeouts(t *testing.T) {
+// TestReadOnlyMode_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a
+// client that refuses read-only servers cannot reconnect. Their timeouts resume with the next leader.
+func TestReadOnlyMode_PausesLocalSessionTimeouts(t *testing.T) {
 	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
 	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, true, local.Now()).(sessions.Attach); !ok {
-		t.Fatal("there is no session")
+		t.Fatal("the local session was not created")
 	}
 	New(Options{Self: 1, Local: local, ClusterVersion: schema.MaxClusterVersion})
 	at := time.Duration(0)
@@ -27,10 +27,10 @@ func TestNew_PausesLocalSessionTimeouts(t *testing.T) {
 		return n
 	}
 	if n := expired(); n != 0 {
-		t.Errorf("%d sessions expire without a leader", n)
+		t.Errorf("%d sessions expired without a leader, want 0", n)
 	}
 	clients.New(0, nil, true).OwnLocalSessions(&clients.OwnLocalSessions{Sessions: local})
 	if n := expired(); n != 1 {
-		t.Errorf("%d sessions expire with the next leader, not 1", n)
+		t.Errorf("%d sessions expired under the next leader, want 1", n)
 	}
 }

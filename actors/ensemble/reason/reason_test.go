@@ -18,9 +18,9 @@ func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 	}
 }
 
-// TestTable_RemediesNameBothDataDirectories: a remedy that moves data out of dataDir must also name dataLogDir, because
-// the server would otherwise rebuild the data from the log.
-func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
+// TestTable_RemediesThatMentionDataDirAlsoMentionDataLogDir: a remedy that moves data out of dataDir must also name
+// dataLogDir, because the server would otherwise rebuild the data from the log.
+func TestTable_RemediesThatMentionDataDirAlsoMentionDataLogDir(t *testing.T) {
 	for k, l := range table {
 		if Kind(k) != LogDiverged && strings.Count(l.remedy, "dataDir") != strings.Count(l.remedy, "dataDir and dataLogDir") {
 			t.Errorf("remedy %q names dataDir without dataLogDir", l.remedy)
@@ -28,7 +28,7 @@ func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 	}
 }
 
-func TestOf_KeepsTheCodeOfAWrappedReason(t *testing.T) {
+func TestFromError_KeepsTheCodeOfAWrappedReason(t *testing.T) {
 	want := ApplyLag.New(7, "2s")
 	if got := FromError(fmt.Errorf("not ready: %w", want)); got != want {
 		t.Errorf("FromError(wrapped reason) = %#v, want %#v", got, want)

@@ -11,10 +11,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestTrimmedLog_IsStillRecognizedAsFormerlyStandalone: an ensemble was bootstrapped from a standalone server's
+// TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith: an ensemble was bootstrapped from a standalone server's
 // data, and the link to that server predates the bootstrap. The link stays up after that data is trimmed from the log.
 // Other standalone data is unrelated.
-func TestTrimmedLog_IsStillRecognizedAsFormerlyStandalone(t *testing.T) {
+func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	l, _, err := persistence.OpenLog(t.TempDir(), persistence.Options{})
 	if err != nil {
 		t.Fatal(err)

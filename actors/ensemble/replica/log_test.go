@@ -25,7 +25,7 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	reads := func(p *retainingLog, from wire.Zxid, n int) {
 		t.Helper()
 		if es, err := p.ReadEntries(from, 1<<20); len(es) != n || (n == 0) != errors.Is(err, persistence.ErrTrimmed) {
-			t.Errorf("unexpected result: %d records from zxid %s, error = %v", len(es), from, err)
+			t.Errorf("got %d records after zxid %s and error %v, want %d records, or ErrTrimmed for 0", len(es), from, err, n)
 		}
 	}
 	p := newRetainingLog(&recovered{disk: disk{log: l}})
@@ -38,9 +38,10 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	reads(newRetainingLog(&recovered{disk: disk{log: l}, checkpoint: 2}), 1, 0)
 }
 
-// TestIncomingSnapshot_EmptyLogIsNotALostLog: a server that has entered an epoch and logged nothing has lost no records, also when it
-// gets the leader's snapshot. A server whose disk was emptied may have lost some.
-func TestIncomingSnapshot_EmptyLogIsNotALostLog(t *testing.T) {
+// TestIncomingSnapshot_ServerThatNeverLoggedAnythingKeepsItsLogIntact: a server that has entered an epoch and logged
+// nothing has lost no records, also when it gets the leader's snapshot. A server whose disk was emptied may have lost
+// some.
+func TestIncomingSnapshot_ServerThatNeverLoggedAnythingKeepsItsLogIntact(t *testing.T) {
 	chunk := stateAt(t, 7)
 	for _, epoch := range []wire.Epoch{0, 1} {
 		dir, o := t.TempDir(), persistence.Options{}
@@ -73,9 +74,10 @@ func TestIncomingSnapshot_EmptyLogIsNotALostLog(t *testing.T) {
 	}
 }
 
-// TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost: a leader without a checkpoint sends a snapshot at zxid 0. A server
-// that had acknowledged records and installs this snapshot must not look like one that has never logged anything.
-func TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost(t *testing.T) {
+// TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites: a leader without a checkpoint sends a snapshot at zxid 0. A
+// server that had acknowledged records and installs this snapshot must not look like one that has never logged
+// anything.
+func TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites(t *testing.T) {
 	dir, o := t.TempDir(), persistence.Options{}
 	state, log, _, err := persistence.Open(dir, dir, o)
 	if err == nil {

@@ -132,7 +132,7 @@ func TestRecover_StartsEmptyWithoutFiles(t *testing.T) {
 	}
 }
 
-func TestRecover_FromTheLogAlone(t *testing.T) {
+func TestRecover_ReplaysTheLogIfThereIsNoCheckpoint(t *testing.T) {
 	d, want := newDisks(t), znode.New()
 	d.log(history(1, 20, want)...)
 	r, err := d.recover()
@@ -144,7 +144,7 @@ func TestRecover_FromTheLogAlone(t *testing.T) {
 	}
 }
 
-func TestRecover_FromCheckpointAndLog(t *testing.T) {
+func TestRecover_LoadsCheckpointAndReplaysLaterRecords(t *testing.T) {
 	for _, at := range []wire.Zxid{1, 10, 20} {
 		d, want := newDisks(t), znode.New()
 		records := history(1, at, want)

@@ -14,15 +14,15 @@ import (
 	"troupe/persistence"
 )
 
-// TestReplica_DamageIsFatal: the replica does not restart after it has found corruption on disk, but it does after
-// other failures.
-func TestReplica_DamageIsFatal(t *testing.T) {
+// TestReplica_DoesNotRestartAfterDiskCorruption: the replica does not restart after it has found corruption on disk,
+// but it does after other failures.
+func TestReplica_DoesNotRestartAfterDiskCorruption(t *testing.T) {
 	damage := fmt.Errorf("transaction log: %w", persistence.ErrDamaged)
 	if fatal := afterFailure(t, damage); !errors.Is(fatal, persistence.ErrDamaged) {
-		t.Errorf("after damage, the parent gets the fatal error %v", fatal)
+		t.Errorf("after corruption: fatal error = %v, want ErrDamaged", fatal)
 	}
 	if fatal := afterFailure(t, errors.New("a panic")); fatal != nil {
-		t.Errorf("after a panic, the parent gets the fatal error %v", fatal)
+		t.Errorf("after a panic: fatal error = %v, want a restart", fatal)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	e := &ensemble{m: r}
 	e.origin.Store(uint64(r.origin))
 	if got := handshake.CheckClusterID(e.id(), peermsg.Hello{Server: 2, ClusterID: importedID + "-second"}); got != nil {
-		t.Error(got)
+		t.Errorf("CheckClusterID = %v, want another imported cluster id to be accepted", got)
 	}
 	record := schema.Record{Zxid: wire.MakeZxid(7, 1), Op: wire.OpCloseSession}
 	if err := r.log.Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {

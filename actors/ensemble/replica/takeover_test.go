@@ -93,7 +93,7 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	}
 	defer r.close()
 	if taken, _ := r.log.Imported(); taken || !r.takenOver || r.log.ClusterID() != "" {
-		t.Errorf("imported according to the log: %v, to the rest of the disk: %v; the ensemble's id is %q", taken, r.takenOver, r.log.ClusterID())
+		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.takenOver, r.log.ClusterID())
 	}
 }
 
@@ -197,7 +197,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
 		if at, epoch := m.tree.AppliedZxid(), current(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
-			t.Errorf("with follow=%q: taken over: %t; at %v in epoch %d", follow, r.takenOver, at, epoch)
+			t.Errorf("with follow=%q: takenOver = %t at zxid %v in epoch %d, want true at %v in epoch 2", follow, r.takenOver, at, epoch, last.Zxid)
 		}
 		if err := m.close(); err != nil {
 			t.Error(err)

@@ -100,7 +100,7 @@ func (r *Resolver) refreshNow(host string) *entry {
 var zone = []string{"zk.test. A 10.0.0.2", "zk.test. A 10.0.0.1", "zk.test. AAAA 2001:db8::1", "zk-0.zk.test. A 10.0.0.1",
 	"_quorum._tcp.zk.test. SRV 0 50 2889 zk-1.zk.test.", "_quorum._tcp.zk.test. SRV 0 50 2888 zk-0.zk.test."}
 
-func TestSeeds_ExpandsEveryFormOfName(t *testing.T) {
+func TestResolveSeeds_ExpandsSRVAndHostNames(t *testing.T) {
 	n := serve(t, zone...)
 	for names, want := range map[string][]string{
 		"zk.test.:2888":                 {"10.0.0.1:2888", "10.0.0.2:2888", "[2001:db8::1]:2888"},
@@ -137,7 +137,7 @@ func TestLookupHost_ContinuesAfterCallerCancels(t *testing.T) {
 	}
 }
 
-func TestHost_BacksOffOnNXDOMAIN(t *testing.T) {
+func TestLookupHost_BacksOffOnNXDOMAIN(t *testing.T) {
 	n := serve(t)
 	r := n.resolver(t, nil)
 	var e *entry
@@ -160,7 +160,7 @@ func TestHost_BacksOffOnNXDOMAIN(t *testing.T) {
 	})
 }
 
-func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
+func TestLookupHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 	n := serve(t, zone...)
 	store := DiskCache{DataDir: t.TempDir()}
 	if err := os.Mkdir(filepath.Join(store.DataDir, "troupe"), 0o700); err != nil {
@@ -182,7 +182,7 @@ func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 	}
 }
 
-func TestHost_SRVTargetsAreAbsolute(t *testing.T) {
+func TestLookupHost_AppliesNoSearchDomainToSRVTargets(t *testing.T) {
 	n := serve(t, zone...)
 	r := n.resolver(t, nil)
 	if _, err := r.ResolveSeeds(t.Context(), []string{"_quorum._tcp.zk.test."}); err != nil {

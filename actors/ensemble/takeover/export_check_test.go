@@ -30,9 +30,9 @@ func session(z wire.Zxid) []byte {
 	return append(append(log, e.Bytes()...), 'B')
 }
 
-// TestCheckExported_FailsAfterZooKeeperHasWritten: a server does not go on with its own data once an Apache ZooKeeper
-// has written to the directory into which this data was exported.
-func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
+// TestCheckExported_FailsIfZooKeeperHasWrittenSinceTheExport: a server does not go on with its own data once an Apache
+// ZooKeeper has written to the directory into which this data was exported.
+func TestCheckExported_FailsIfZooKeeperHasWrittenSinceTheExport(t *testing.T) {
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
@@ -46,7 +46,7 @@ func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := check(); err != nil {
-		t.Errorf("nobody has used what was exported: %v", err)
+		t.Errorf("with an unused export: error = %v, want nil", err)
 	}
 	used := filepath.Join(cfg.DataDir, "version-2", "log.4")
 	if err := os.WriteFile(used, session(4), 0o600); err != nil {
@@ -59,6 +59,6 @@ func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := errors.Join(os.RemoveAll(cfg.LogDir()), check()); err != nil {
-		t.Errorf("there is nothing of this server's: %v", err)
+		t.Errorf("without data of this server's own: error = %v, want nil", err)
 	}
 }

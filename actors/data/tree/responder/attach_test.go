@@ -33,7 +33,7 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.expect(4, "ended: session moved to another connection")
 	r.expect(3)
 	if r.table.attach[0x10].id != 3 || len(r.table.conns) != 2 {
-		t.Errorf("connection %d is attached, of %d", r.table.attach[0x10].id, len(r.table.conns))
+		t.Errorf("the session is attached to connection %d, and there are %d connections; want connection 3 and 2 connections", r.table.attach[0x10].id, len(r.table.conns))
 	}
 }
 
@@ -46,9 +46,9 @@ func TestAttach_ToAnEndedSessionReportsExpiry(t *testing.T) {
 	}
 }
 
-// TestAttach_ToALocalSessionNeedsNoRecord: the client is served without a record for its session, and the leader is not
-// told of it.
-func TestAttach_ToALocalSessionNeedsNoRecord(t *testing.T) {
+// TestAttach_LocalSessionIsServedWithoutACreateSessionTxn: the client is served without a record for its session, and
+// the leader is not told of it.
+func TestAttach_LocalSessionIsServedWithoutACreateSessionTxn(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 7)
 	r.commit(1, 1, create("/a", "x"))
@@ -56,7 +56,7 @@ func TestAttach_ToALocalSessionNeedsNoRecord(t *testing.T) {
 	r.ask(2, read(1, 0, watched("/a")))
 	r.commit(1, 2, set("/a", "y"))
 	if p := r.Sessions(); len(p.AttachedSessions) != 1 || p.AttachedSessions[0].Session != 7 || len(p.Sessions) != 1 {
-		t.Errorf("the session list for the leader is wrong: %+v", p)
+		t.Errorf("got session list %+v, want one global session, and only session 7 attached", p)
 	}
 	r.ExpireLocalSession(&ExpireLocalSession{Session: 7}) // no effect: session 7 is not a local session
 	r.ExpireLocalSession(&ExpireLocalSession{Session: 8})

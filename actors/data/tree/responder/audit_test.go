@@ -41,7 +41,7 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	order(0, &wire.CloseSession{})
 	expect("setData Ok true 1", "setData Ok false 1", "closeSession Ok false 0")
 	if len(r.audit.here) != 0 {
-		t.Errorf("the closed sessions %v are remembered", r.audit.here)
+		t.Errorf("the auditor still has sessions %v, want none after they are closed", r.audit.here)
 	}
 
 	r.connect(2, 0x20)

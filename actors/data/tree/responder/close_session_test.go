@@ -7,7 +7,7 @@ import (
 	"troupe/wire/schema"
 )
 
-func TestCloseSession_RepliesThenEnds(t *testing.T) {
+func TestCloseSession_RepliesThenClosesTheConnection(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)

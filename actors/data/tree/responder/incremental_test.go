@@ -54,7 +54,7 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 			sliced.collect()
 			for id := watch.ConnID(1); id <= conns; id++ {
 				if a, b := whole.sent[id], sliced.sent[id]; !slices.Equal(a, b) {
-					t.Fatalf("seed %d, %v: connection %d got\n%q, not\n%q", seed, rec.Request, id, b, a)
+					t.Fatalf("seed %d, %v: connection %d got\n%q, want\n%q", seed, rec.Request, id, b, a)
 				}
 			}
 			if a, b := whole.tree, sliced.tree; a.Digest() != b.Digest() || a.Counts() != b.Counts() || a.AppliedZxid() != b.AppliedZxid() {
@@ -63,7 +63,7 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 		}
 	}
 	if between < 2_500 {
-		t.Errorf("only %d reads were answered while records were applied", between)
+		t.Errorf("%d reads were answered between chunks, want at least 2500", between)
 	}
 }
 
@@ -89,9 +89,9 @@ func (r *harness) inSlices(rnd *rand.Rand, rec *schema.Record, xid wire.Xid) (fi
 	}
 }
 
-// TestChunkedApply_ReportsTheDigestBeforeTheRecord: the digest at a zxid is correct even while the next transaction is
-// partly applied, including the first one after a start.
-func TestChunkedApply_ReportsTheDigestBeforeTheRecord(t *testing.T) {
+// TestChunkedApply_DigestExcludesAPartlyAppliedTransaction: the digest at a zxid is correct even while the next
+// transaction is partly applied, including the first one after a start.
+func TestChunkedApply_DigestExcludesAPartlyAppliedTransaction(t *testing.T) {
 	r := newRig(t)
 	r.commit(0, 0, create("/a", ""))
 	started := New(r.tree, 0, "")

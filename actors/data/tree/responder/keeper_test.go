@@ -55,7 +55,7 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 		read(4, 0, &wire.GetAllChildrenNumber{Path: "/keeper"}), read(5, 0, &wire.ListRecursive{Path: "/keeper", Limit: 9}), read(6, 0, &wire.Exists{Path: znode.APIVersionPath, Watch: true}))
 	r.expect(1, "1@4 NoNode", "2@4 NoNode", "3@4 [mine] 1", "4@4 1", "5@4 [/keeper/mine]", "6@4 NoNode")
 	if f := r.Inspect(&Inspect{Path: znode.FeaturesPath, Auth: local}); string(f.Data) != "\xff\xff" {
-		t.Errorf("Inspect returned the wrong znode: %+v", f)
+		t.Errorf("Inspect returned %+v, want the stored data ff ff", f)
 	}
 	old(set(znode.FeaturesPath, "\xff"))
 	r.expect(1)
@@ -67,9 +67,9 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 	r.expect(1, `8@7 "\xff\xfe" v0`)
 }
 
-// TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead: the reply format and the allowed operations depend on whether
-// the client has read the feature flags.
-func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
+// TestKeeper_MultiReadUsesKeepersFormatOnceClientHasReadFeatureFlags: the reply format and the allowed operations
+// depend on whether the client has read the feature flags.
+func TestKeeper_MultiReadUsesKeepersFormatOnceClientHasReadFeatureFlags(t *testing.T) {
 	r := newKeeper(t)
 	r.connect(1, 1)
 	r.commit(1, 1, create("/a", "x"))
@@ -146,7 +146,7 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 			}
 		}
 		if rounds < 2 {
-			t.Errorf("the list was built in %d chunks", rounds)
+			t.Errorf("the list was built in %d chunks, want at least 2", rounds)
 		}
 	}
 	if got := r.sent[1]; len(got) != 2 || len(got[0]) < 30*len("/p/00 ") || got[1] != `3@33 "" v0` {

@@ -54,7 +54,7 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 			r.SetChunkSize(slice)
 			check := func(q wire.Request) {
 				if slices, most := r.readBetween(); slices < znodes/slice/20 || most > znodes/4 {
-					t.Errorf("%v below %d parents: %d chunks, of which one allocates %d objects", q.Op(), parents, slices, most)
+					t.Errorf("%v below %d parents: %d chunks with up to %d allocations each, want at least %d chunks and at most %d allocations", q.Op(), parents, slices, most, znodes/slice/20, znodes/4)
 				}
 			}
 			for _, q := range []wire.Request{&wire.ListRecursive{Path: "/p", Limit: znodes}, &wire.GetAllChildrenNumber{Path: "/p"}} {
@@ -68,7 +68,7 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 				check(q)
 			}
 			if got := r.sent[1]; len(got) != 2 || strings.Count(got[0], "/p/") != znodes || !strings.HasSuffix(got[1], fmt.Sprint(" ", znodes)) {
-				t.Errorf("%d replies, or wrong ones", len(got))
+				t.Errorf("got %d replies, want 2: the list of all znodes, and their count", len(got))
 			}
 			r.BeginChunkedApply(&schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Op: write.Op(), Request: write}, slice)
 			check(write)

@@ -23,7 +23,7 @@ func TestSizeStats_AreKeptPerNamespace(t *testing.T) {
 		v.add(fmt.Sprintf("/n%d/x", i), 0)
 	}
 	if got := v.copied(); len(got) != maxNamespaces+1 || got[otherNamespaces].Count != 2*maxNamespaces+2 {
-		t.Errorf("%d namespaces; the others share %+v", len(got), got[otherNamespaces])
+		t.Errorf("got %d entries, and %+v in the shared one; want %d entries and a shared count of %d", len(got), got[otherNamespaces], maxNamespaces+1, 2*maxNamespaces+2)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestWatch_EventPrecedesReplyThatShowsTheChange(t *testing.T) {
 	r.expect(2, "4@6 /a/b")
 }
 
-func TestWatch_EventsOfAMultiBeforeItsReply(t *testing.T) {
+func TestWatch_EventsOfAMultiArriveBeforeItsReply(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.ask(1, read(1, 0, &wire.AddWatch{Path: "/", Mode: wire.WatchPersistentRecursive}))
@@ -48,14 +48,14 @@ func TestWatch_EventsOfAMultiBeforeItsReply(t *testing.T) {
 	r.expect(1, "3@3 [error Ok] [error NoNode]")
 }
 
-func TestWatch_OnlyExistsWatchesAMissingZnode(t *testing.T) {
+func TestWatch_OnAMissingZnodeIsSetOnlyByExists(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.ask(1, read(1, 0, watched("/a")), read(2, 0, &wire.GetChildren{Path: "/a", Watch: true}),
 		read(3, 0, &wire.Exists{Path: "/a", Watch: true}), read(4, 0, &wire.Exists{Path: "/\x00", Watch: true}))
 	r.expect(1, "1@1 NoNode", "2@1 NoNode", "3@1 NoNode", "4@1 BadArguments")
 	if _, _, n := r.table.watches.Counts(); n != 1 {
-		t.Errorf("%d watches are set", n)
+		t.Errorf("got %d watches, want 1", n)
 	}
 	r.commit(0, 0, create("/a", ""))
 	r.expect(1, "event 1 /a")
@@ -64,7 +64,7 @@ func TestWatch_OnlyExistsWatchesAMissingZnode(t *testing.T) {
 	r.expect(1, `5@2 "" v0`, "event 2 /a")
 }
 
-func TestWatch_OneEventForTwoWatches(t *testing.T) {
+func TestWatch_TwoMatchingWatchesDeliverOneEvent(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.commit(0, 0, create("/a", ""))
@@ -109,7 +109,7 @@ func TestWatch_NeedsPermissionToRead(t *testing.T) {
 	r.expect(1, "event 1 /p")
 }
 
-func TestSetWatches_CatchesUpBeforeItsReply(t *testing.T) {
+func TestSetWatches_SendsMissedEventsBeforeItsReply(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	for _, q := range []wire.Request{create("/old", ""), create("/new", ""), create("/kids", ""), create("/calm", ""), // these writes get zxids 2 to 5
@@ -151,7 +151,7 @@ func TestSetWatches_NeedsPermissionToRead(t *testing.T) {
 	r.ask(2, all)
 	r.expect(2, "event 3 /a", "event 2 /none", "event 1 /a", "event 4 /a", "-8@3")
 	if _, _, n := r.table.watches.Counts(); n != 0 {
-		t.Errorf("%d watches are left", n)
+		t.Errorf("got %d watches, want 0", n)
 	}
 	r.view.skipACL = true
 	r.ask(1, all)
@@ -252,8 +252,8 @@ func TestRead_EnforcesACLs(t *testing.T) {
 	r.expect(1, `1@4 "x" v0`, "4@4 "+all)
 }
 
-// TestRead_IgnoresIdentitiesAddedLater: an identity added later does not apply to reads that were sent earlier.
-func TestRead_IgnoresIdentitiesAddedLater(t *testing.T) {
+// TestRead_IsNotAuthorizedByALaterAddAuth: an identity added later does not apply to reads that were sent earlier.
+func TestRead_IsNotAuthorizedByALaterAddAuth(t *testing.T) {
 	jo := wire.ID{Scheme: "digest", ID: "jo:1"}
 	r := newRig(t)
 	r.connect(1, 0x10)
@@ -357,7 +357,7 @@ func TestReaper_ListsAtMostMaxNodes(t *testing.T) {
 	}
 }
 
-func TestDescribe_CountsZnodesSessionsAndWatches(t *testing.T) {
+func TestStats_CountZnodesSessionsAndWatches(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
@@ -410,7 +410,7 @@ func TestRead_ConfigZnodeStatMatchesTheMembership(t *testing.T) {
 	r.commit(1, 1, &wire.SetData{Path: znode.ConfigPath, Data: []byte("own"), Version: -1})
 	for i, s := range stats() {
 		if s.Version != 1 || s.DataLength != 3 {
-			t.Errorf("read %d after a write: %+v", i, s)
+			t.Errorf("read %d after a write: Stat = %+v, want version 1 and data length 3", i, s)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 	}
 }
 
-func TestSync_WaitsForItsZxid(t *testing.T) {
+func TestSync_IsAnsweredOnceTheLeadersZxidIsApplied(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
@@ -120,7 +120,7 @@ func TestSync_WaitsForItsZxid(t *testing.T) {
 	r.expect(2, "11@6 v2", "1@6 /b")
 	r.expect(3)
 	if r.waiting != nil {
-		t.Errorf("%d syncs are left", len(r.waiting))
+		t.Errorf("%d syncs are still waiting, want none", len(r.waiting))
 	}
 }
 
@@ -141,7 +141,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	r.expect(1, "tried") // "tried" means that the write must be proposed; without the flag, it would have been refused
 	try(5, &wire.Multi{Ops: []wire.Request{create("/a/b", "x"), create("/a", "x")}}, 2)
 	if r.collect(); len(r.sent[1]) != 1 || r.sent[1][0] == "tried" {
-		t.Errorf("a multi that fails is answered by %q", r.sent[1])
+		t.Errorf("a failing multi got %q, want one direct reply without a proposal", r.sent[1])
 	}
 	if done := r.CountAnswered(1); done != 5 {
 		t.Errorf("got %d answered requests, want 5", done)
@@ -211,11 +211,11 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 4, Path: "/a"}, 5})
 	r.expect(2, "3@5 v2", "4@5 /a")
 	if done := r.CountAnswered(3); done != 0 {
-		t.Errorf("%d requests of an unknown connection are answered", done)
+		t.Errorf("an unknown connection has %d answered requests, want 0", done)
 	}
 }
 
-func TestPresetReply_IsSentInOrder(t *testing.T) {
+func TestPresetReply_KeepsItsPlaceAmongTheConnectionsReplies(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.ask(1, QueuedRequest{Xid: 2, PrecedingWrites: 1, Preset: &PresetReply{Zxid: ZxidApplied, Err: wire.MarshallingError}},
@@ -226,7 +226,7 @@ func TestPresetReply_IsSentInOrder(t *testing.T) {
 	r.commit(1, 1, create("/a", ""))
 	r.expect(1, "1@2 /a", "2@2 MarshallingError", "3@0", "4@-1 Unimplemented", "ended: Unimplemented")
 	if _, _, n := r.table.watches.Counts(); n != 0 || len(r.table.conns) != 0 {
-		t.Errorf("%d watches and %d connections are left", n, len(r.table.conns))
+		t.Errorf("%d watches and %d connections are left, want none", n, len(r.table.conns))
 	}
 	r.connect(2, 0x10)
 	r.ask(2, QueuedRequest{Xid: 1, Preset: &PresetReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))

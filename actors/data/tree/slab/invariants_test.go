@@ -8,19 +8,19 @@ import (
 func check(t testing.TB, s *Store) {
 	t.Helper()
 	if s.index.heads.n != s.nodes.n-1 {
-		t.Fatalf("%d chains for %d nodes", s.index.heads.n, s.Len())
+		t.Fatalf("the index has %d hash chains, want one for each of the %d nodes", s.index.heads.n, s.Len())
 	}
 	chained := make(map[NodeID]bool)
 	for i := range s.index.heads.n {
 		for n := *s.index.heads.At(i); n != 0; n = s.entry(n).chain {
 			if e := s.entry(n); chained[n] || chainOf(e.hash, s.index.heads.n) != i || e.hash != s.hash(e.parent, s.Name(n)) {
-				t.Fatalf("node %d, %q, is in chain %d, or in two", n, s.Name(n), i)
+				t.Fatalf("node %d (%q) is in hash chain %d, want it only in the chain of its hash", n, s.Name(n), i)
 			}
 			chained[n] = true
 		}
 	}
 	if len(chained) != s.Len()-1 {
-		t.Fatalf("%d of %d nodes are in the index", len(chained), s.Len()-1)
+		t.Fatalf("the index has %d nodes, want %d", len(chained), s.Len()-1)
 	}
 	checkDirectories(t, s)
 	checkPages(t, s)
@@ -56,7 +56,7 @@ func checkDirectories(t testing.TB, s *Store) {
 		seen += int(count)
 	}
 	if seen != s.Len()-1 {
-		t.Fatalf("%d of %d nodes are in directories", seen, s.Len()-1)
+		t.Fatalf("the directories have %d nodes, want %d", seen, s.Len()-1)
 	}
 }
 
@@ -66,7 +66,7 @@ func checkPages(t testing.TB, s *Store) {
 	for n := Root; uint32(n) < s.nodes.n; n++ {
 		r := s.record(s.entry(n))
 		if r.node() != n {
-			t.Fatalf("the record of node %d contains the number %d", n, r.node())
+			t.Fatalf("the record of node %d has id %d, want the node's own", n, r.node())
 		}
 		if r.flags()&ownACL == 0 {
 			lists[r.acl()]++
@@ -81,12 +81,12 @@ func checkPages(t testing.TB, s *Store) {
 	size, all := int64(0), int64(0)
 	for i, p := range s.pages.all {
 		if p.live != live[i] {
-			t.Fatalf("page %d has %d bytes in use, and counts %d", i, live[i], p.live)
+			t.Fatalf("page %d has %d live bytes but a counter of %d, want them equal", i, live[i], p.live)
 		}
 		size, all = size+int64(cap(p.b)), all+int64(p.live)
 	}
 	if size != s.pages.size || all != s.pages.live {
-		t.Fatalf("pages have %d bytes, %d in use, not %d and %d", size, all, s.pages.size, s.pages.live)
+		t.Fatalf("the pages have %d bytes, %d of them live; want the counters' %d and %d", size, all, s.pages.size, s.pages.live)
 	}
 }
 
@@ -115,7 +115,7 @@ func checkOwned(t testing.TB, s *Store) {
 		}
 	}
 	if count != 0 {
-		t.Fatalf("%d nodes too many in the lists of owners", count)
+		t.Fatalf("the owners' lists and the owned nodes differ by %d nodes, want 0", count)
 	}
 }
 

@@ -169,7 +169,7 @@ func (m *model) compare(t testing.TB) {
 			t.Fatalf("HasPath confuses %s with another path or node", path)
 		}
 		if m.Path(n) != path || m.Mark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
-			t.Fatalf("%s is %s with mark %d and %d children", path, m.Path(n), m.Mark(n), m.NumChildren(n))
+			t.Fatalf("%s: got path %s, mark %d and %d children, want mark %d and %d children", path, m.Path(n), m.Mark(n), m.NumChildren(n), m.marks[path], m.kids[path])
 		}
 		if slash := strings.LastIndexByte(path, '/'); path != "/" {
 			parent := path[:max(1, slash)]
@@ -214,7 +214,7 @@ func TestStore_MatchesAMapModel(t *testing.T) {
 		}
 		m.compare(t)
 		if m.pages.size > pageSize+ownPage+2*m.pages.idle || len(m.nodes) != 1 {
-			t.Errorf("seed %d: %d bytes are kept for the root", seed, m.pages.size)
+			t.Errorf("seed %d: the pages have %d bytes after deleting all nodes, want about one page for the root", seed, m.pages.size)
 		}
 	}
 }

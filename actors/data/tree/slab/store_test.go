@@ -28,7 +28,7 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 	list := func() []string {
 		got, bytes := s.ChildNames(many)
 		if !slices.Equal(got, names) || bytes != len(strings.Join(names, "")) {
-			t.Fatalf("%d names instead of %d, of %d bytes", len(got), len(names), bytes)
+			t.Fatalf("got %d names, want %d in order of creation (reported size: %d bytes)", len(got), len(names), bytes)
 		}
 		return got
 	}
@@ -56,7 +56,7 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 			s.Insert(parent, fmt.Sprint(k), plain(), 0)
 		}
 		if got, _ := s.ChildNames(parent); len(got) != longList || len(s.names.kept) > maxKept {
-			t.Fatalf("%d names, and %d lists are kept", len(got), len(s.names.kept))
+			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.names.kept), longList, maxKept)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestInternedACLs_AreBounded(t *testing.T) {
 			}
 		}
 		if len(s.acls.lists) > maxLists || s.acls.bytes > maxListBytes {
-			t.Errorf("%d lists of %d bytes are shared", len(s.acls.lists), s.acls.bytes)
+			t.Errorf("%d ACLs with %d bytes are interned, want at most %d with %d bytes", len(s.acls.lists), s.acls.bytes, maxLists, maxListBytes)
 		}
 		check(t, s)
 	}
@@ -109,17 +109,18 @@ func TestStore_FreesMemory(t *testing.T) {
 		}
 	}
 	if most := s.pages.live*2 + idleWaste; s.pages.size > most {
-		t.Errorf("pages of %d bytes are kept for records of %d", s.pages.size, s.pages.live)
+		t.Errorf("the pages have %d bytes for %d bytes of live records, want at most %d", s.pages.size, s.pages.live, most)
 	}
 	for _, pages := range []int{len(s.nodes.pages), len(s.index.heads.pages)} {
 		if pages > s.Len()/listPage+3 {
-			t.Errorf("%d pages are kept for %d nodes", pages, s.Len())
+			t.Errorf("%d pages remain for %d nodes, want at most %d", pages, s.Len(), s.Len()/listPage+3)
 		}
 	}
 }
 
-// TestStore_IndexMakesLoadedNodesFindable: after RebuildIndex, loaded nodes are found, and may be changed and deleted.
-func TestStore_IndexMakesLoadedNodesFindable(t *testing.T) {
+// TestStore_FindsBulkLoadedNodesAfterRebuildIndex: after RebuildIndex, loaded nodes are found, and may be changed and
+// deleted.
+func TestStore_FindsBulkLoadedNodesAfterRebuildIndex(t *testing.T) {
 	s := New(plain(), 0)
 	first := s.Insert(Root, "first", plain(), 0)
 	for i := range 3000 {
@@ -130,7 +131,7 @@ func TestStore_IndexMakesLoadedNodesFindable(t *testing.T) {
 	for i := range 3000 {
 		n := s.Child(first, fmt.Sprint(i))
 		if n == 0 || s.Digest(n) != uint64(i) {
-			t.Fatalf("%d is not found", i)
+			t.Fatalf("node %d is missing or has the wrong digest after RebuildIndex", i)
 		}
 		if i%3 > 0 {
 			s.Remove(n)

@@ -24,7 +24,7 @@ func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 				continue
 			}
 			if texts.Text(n) != s || *texts.Value(n) != uint32(len(s)) {
-				t.Fatalf("step %d: %d is %.20q with %d", step, n, texts.Text(n), *texts.Value(n))
+				t.Fatalf("step %d: id %d has string %.20q and value %d, want %.20q and %d", step, n, texts.Text(n), *texts.Value(n), s, len(s))
 			}
 			if step%2000 < 1200 || rnd.IntN(3) > 0 {
 				texts.Remove(n)
@@ -32,13 +32,13 @@ func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 			}
 		}
 		if texts.pages.size > 2*texts.pages.live+pageSize+texts.pages.idle {
-			t.Errorf("pages of %d bytes are kept for texts of %d", texts.pages.size, texts.pages.live)
+			t.Errorf("the pages have %d bytes for %d bytes of live strings, want at most about twice that", texts.pages.size, texts.pages.live)
 		}
 		for _, n := range want {
 			texts.Remove(n)
 		}
 		if texts.Len() != 0 || texts.pages.size != 0 {
-			t.Errorf("%d texts are left", texts.Len())
+			t.Errorf("%d strings are left, want no strings and no pages", texts.Len())
 		}
 	}
 }

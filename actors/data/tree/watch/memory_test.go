@@ -19,9 +19,9 @@ func heapBytes() int64 {
 
 func pathOf(i int) string { return "/service/instance-" + strconv.Itoa(10_000_000+i) }
 
-// TestTable_ChargesAtLeastTheMemoryOfEachKind measures the worst case of memory per watch: each watch has its own path,
-// and each connection has just enough watches for its map to have doubled in size.
-func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
+// TestTable_NeverUnderestimatesTheMemoryOfAWatch measures the worst case of memory per watch: each watch has its own
+// path, and each connection has just enough watches for its map to have doubled in size.
+func TestTable_NeverUnderestimatesTheMemoryOfAWatch(t *testing.T) {
 	const conns, each = 50, 900
 	for _, k := range allKinds {
 		before, table, charged := heapBytes(), NewTable(), int64(0)
@@ -39,9 +39,9 @@ func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
 	}
 }
 
-// TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection: a connection's memory is freed when its watches fire.
-// Otherwise each connection could retain its peak memory without being charged for it.
-func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
+// TestTable_FreesTheMemoryOfFiredWatches: a connection's memory is freed when its watches fire. Otherwise each
+// connection could retain its peak memory without being charged for it.
+func TestTable_FreesTheMemoryOfFiredWatches(t *testing.T) {
 	const conns, each = 20, 5000
 	before, table := heapBytes(), NewTable()
 	for c := range ConnID(conns) {
@@ -57,7 +57,7 @@ func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
 	}
 }
 
-func TestTable_ManyDroppedWatchesEndAtOnceAndAreReclaimedInSteps(t *testing.T) {
+func TestTable_ClosedConnectionsWatchesStopAtOnceAndAreFreedInBatches(t *testing.T) {
 	const each = 3 * reclaimStep
 	table := NewTable()
 	for i := range each {

@@ -249,7 +249,7 @@ func TestTable_WatchKindsAreIndependent(t *testing.T) {
 	}
 }
 
-func TestTable_OneEventForSeveralWatches(t *testing.T) {
+func TestTable_NotifiesAConnectionOnceForSeveralMatchingWatches(t *testing.T) {
 	table := NewTable()
 	for _, p := range []string{"/", "/a", "/a/b"} {
 		table.Add(7, p, Recursive)
@@ -289,7 +289,7 @@ func TestTable_FireIsLinearInWatchers(t *testing.T) {
 	}
 	const times, many = 16, 32_000
 	if few, all := cost(many/times), cost(many); all > 6*times*few {
-		t.Errorf("%d watchers take %v, and %d times as many %v", many/times, few, times, all)
+		t.Errorf("%d watchers take %v, and %d times as many take %v, want about linear growth", many/times, few, times, all)
 	}
 }
 

@@ -28,9 +28,9 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 	}
 }
 
-// TestTree_SASLAndX509ACLsNeedVersionAndFlags: ACLs may name users of SASL and owners of certificates if the record's
-// version and flags allow it.
-func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
+// TestTree_SASLAndX509ACLsNeedClusterVersionAndEnabledScheme: ACLs may name users of SASL and owners of certificates if
+// the record's version and flags allow it.
+func TestTree_SASLAndX509ACLsNeedClusterVersionAndEnabledScheme(t *testing.T) {
 	bob := wire.ACL{Perms: 31, ID: id("sasl", "bob")}
 	mine := wire.ACL{Perms: 31, ID: id("auth", "")}
 	w := newFixture(t)

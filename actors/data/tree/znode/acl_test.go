@@ -87,7 +87,7 @@ func TestFixACL_CostIsLinear(t *testing.T) {
 	}
 	const times, many = 16, 45_000
 	if few, all := cost(many/times), cost(many); all > 6*times*few {
-		t.Errorf("%d entries take %v, and %d times as many %v", many/times, few, times, all)
+		t.Errorf("%d entries take %v, and %d times as many take %v, want about linear growth", many/times, few, times, all)
 	}
 }
 

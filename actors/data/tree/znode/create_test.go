@@ -9,9 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestCreate_OrderOfChecks: each request fails one check and, if possible, all later checks too, so that its error code
-// shows which check runs first.
-func TestCreate_OrderOfChecks(t *testing.T) {
+// TestCreate_ChecksErrorsInZooKeepersOrder: each request fails one check and, if possible, all later checks too, so
+// that its error code shows which check runs first.
+func TestCreate_ChecksErrorsInZooKeepersOrder(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/open"), createACL("/closed", anyone(wire.PermAll&^wire.PermCreate)), create("/closed2"),
 		createMode("/eph", wire.ModeEphemeral), create("/closed2/x"), setACL("/closed2", anyone(wire.PermRead)))
@@ -72,16 +72,16 @@ func TestCreate_SetsStatOfNodeAndParent(t *testing.T) {
 	made := w.time
 	w.ok(create("/a/b"), create("/a/c"), del("/a/b"))
 	if s := w.stat("/a"); s.Cversion != 3 || s.NumChildren != 1 || s.Pzxid != z+3 || s.Mzxid != z || s.Mtime != made || s.Version != 0 {
-		t.Errorf("after two creates and a delete below it: %+v", s)
+		t.Errorf("after two creates and a delete of children: Stat = %+v, want cversion 3, one child, and only pzxid advanced", s)
 	}
 	w.ok(set("/a", "longer"), set("/a", ""))
 	if s := w.stat("/a"); s.Version != 2 || s.Mzxid != z+5 || s.Pzxid != z+3 || s.Cversion != 3 || s.Ctime != made ||
 		s.Mtime != w.time || s.DataLength != 0 {
-		t.Errorf("after two writes: %+v", s)
+		t.Errorf("after two setData: Stat = %+v, want version 2, no data, and only mzxid and mtime advanced", s)
 	}
 	w.ok(setACL("/a", anyone(wire.PermRead|wire.PermAdmin)))
 	if s := w.stat("/a"); s.Aversion != 1 || s.Version != 2 || s.Mzxid != z+5 || s.Pzxid != z+3 {
-		t.Errorf("after a new ACL: %+v", s)
+		t.Errorf("after setACL: Stat = %+v, want aversion 1 and nothing else changed", s)
 	}
 }
 
@@ -110,13 +110,13 @@ func TestNew_BuiltInNodesMatchApache(t *testing.T) {
 	w.ok(set("/", "root"), set("/zookeeper", "z"), create("/zookeeper/mine"), del("/zookeeper/mine"))
 }
 
-func TestCreate_SequenceCountsCreates(t *testing.T) {
+func TestCreate_SequenceNumberCountsCreatedChildren(t *testing.T) {
 	w := newFixture(t)
 	seq := func(path string) string {
 		return w.ok(createMode(path, wire.ModePersistentSequential)).(*wire.PathReply).Path
 	}
 	if p := seq("/"); p != "/0000000000" {
-		t.Errorf("the first sequential znode under the root is %s", p)
+		t.Errorf("the first sequential znode under the root is %s, want /0000000000", p)
 	}
 	w.ok(create("/p"), create("/p/a"), createMode("/p/b", wire.ModeEphemeral), del("/p/a"), del("/p/b"))
 	w.fails(wire.NodeExists, create("/p"))

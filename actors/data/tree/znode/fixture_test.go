@@ -271,11 +271,11 @@ func checkTree(t testing.TB, tree *Tree) {
 	for id := range mine {
 		slices.Sort(mine[id])
 		if !slices.Equal(mine[id], f.ephemerals[id]) {
-			t.Errorf("session %v has the ephemerals %v and is said to have %v", id, mine[id], f.ephemerals[id])
+			t.Errorf("session %v owns %v, but the tree lists %v as its ephemerals", id, mine[id], f.ephemerals[id])
 		}
 	}
 	if want.digest != f.digest || want.counts != f.counts || want.limits != f.limits || !maps.Equal(want.reapable, f.reapable) {
-		t.Fatalf("digest %x, %+v, %d limits, reapable %v; from scratch %x, %+v, %d, %v", f.digest, f.counts, f.limits,
+		t.Fatalf("got digest %x, counts %+v, %d limits, expiring nodes %v; want the recomputed %x, %+v, %d, %v", f.digest, f.counts, f.limits,
 			f.reapable, want.digest, want.counts, want.limits, want.reapable)
 	}
 }

@@ -68,7 +68,7 @@ func TestKeeper_CreateIfNotExistsIsIdempotent(t *testing.T) {
 	}
 }
 
-func TestKeeper_TryRemoveIgnoresMismatches(t *testing.T) {
+func TestKeeper_TryRemoveIsANoOpIfTheDeleteWouldFail(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/b"), createACL("/closed", anyone(wire.PermAll&^wire.PermDelete)), create("/closed/x"))
 	try := func(path string, version int32) *wire.TryRemove { return &wire.TryRemove{Path: path, Version: version} }
@@ -97,7 +97,7 @@ func TestKeeper_RemoveRecursiveDeletesSubtree(t *testing.T) {
 		}
 	}
 	if w.gone("/a"); deleted != 4 || len(w.tree.Ephemerals(testSession)) != 0 {
-		t.Errorf("%d events of deleted znodes", deleted)
+		t.Errorf("got %d NodeDeleted events, want 4 and no ephemerals left", deleted)
 	}
 	w.stat("/ab")
 	w.ok(createACL("/p", anyone(wire.PermAll)), createACL("/p/kept", anyone(wire.PermAll&^wire.PermDelete)))
@@ -207,7 +207,7 @@ func TestKeeper_ListRecursiveChunksAreBounded(t *testing.T) {
 	names := 0
 	w.tree.ListRecursive(parent, nil, func(*[]wire.ACL) bool { return true }, func(l wire.PathList) bool {
 		if names += len(l.Names); len(l.Names)*4000 > 2*wire.ChunkSize {
-			t.Errorf("a list has %d paths of 4,000 bytes", len(l.Names))
+			t.Errorf("one batch has %d paths of 4,000 bytes, want at most two chunks' worth", len(l.Names))
 		}
 		return true
 	})

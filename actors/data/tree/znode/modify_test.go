@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-func TestDelete_OrderOfChecks(t *testing.T) {
+func TestDelete_ChecksErrorsInZooKeepersOrder(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/p"), create("/p/full"), create("/p/full/x"), create("/closed"), create("/closed/a"),
 		setACL("/closed", anyone(wire.PermAll&^wire.PermDelete)))
@@ -34,7 +34,7 @@ func TestDelete_OrderOfChecks(t *testing.T) {
 	w.gone("/p/mine")
 }
 
-func TestSetData_OrderOfChecks(t *testing.T) {
+func TestSetData_ChecksErrorsInZooKeepersOrder(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), createACL("/closed", anyone(wire.PermAll&^wire.PermWrite)))
 	for _, c := range []struct {
@@ -53,7 +53,7 @@ func TestSetData_OrderOfChecks(t *testing.T) {
 	w.fails(wire.BadVersion, &wire.SetData{Path: "/a", Version: 1})
 }
 
-func TestSetACL_OrderOfChecks(t *testing.T) {
+func TestSetACL_ChecksErrorsInZooKeepersOrder(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), createACL("/closed", anyone(wire.PermAll&^wire.PermAdmin)))
 	good := []wire.ACL{anyone(wire.PermAll)}
@@ -77,7 +77,7 @@ func TestSetACL_OrderOfChecks(t *testing.T) {
 	}
 }
 
-func TestCheck_OrderOfChecks(t *testing.T) {
+func TestCheck_ReportsErrorsInZooKeepersOrder(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), createACL("/closed", anyone(wire.PermAll&^wire.PermRead)))
 	for _, c := range []struct {
@@ -93,13 +93,13 @@ func TestCheck_OrderOfChecks(t *testing.T) {
 	}
 }
 
-func TestReconfig_IsDisabled(t *testing.T) {
+func TestReconfig_FailsWithReconfigDisabled(t *testing.T) {
 	w := newFixture(t)
 	w.fails(wire.ReconfigDisabled, &wire.Reconfig{Joining: "server.1=x"})
 	w.as(wire.ID{Scheme: "super"}, func() { w.fails(wire.ReconfigDisabled, &wire.Reconfig{}) })
 }
 
-func TestDeleteContainer_OnlyIfUnchanged(t *testing.T) {
+func TestDeleteContainer_SkipsContainerThatHasChangedSinceTheSweep(t *testing.T) {
 	w := newFixture(t)
 	w.ok(createKind(wire.OpCreateContainer, "/c"), createTTL("/t", wire.ModeTTL, 5), create("/plain"),
 		createMode("/eph", wire.ModeEphemeral), createKind(wire.OpCreateContainer, "/full"), create("/full/x"))
@@ -175,9 +175,9 @@ func TestSession_CreateStoresTimeoutAndPassword(t *testing.T) {
 	}
 }
 
-// TestRecord_SameEffectDecodedOrEncoded: a record from the log, which has only a body, has the same effect as
-// the proposed one, which has a decoded request.
-func TestRecord_SameEffectDecodedOrEncoded(t *testing.T) {
+// TestRecord_HasTheSameEffectWhenReplayedFromTheLog: a record from the log, which has only a body, has the same effect
+// as the proposed one, which has a decoded request.
+func TestRecord_HasTheSameEffectWhenReplayedFromTheLog(t *testing.T) {
 	w := newFixture(t)
 	for _, q := range []wire.Request{create("/a"), set("/a", "x"), multi(create("/b"), del("/b")), del("/a")} {
 		r := w.record(q)
@@ -205,7 +205,7 @@ func TestRecord_MalformedChangesNothing(t *testing.T) {
 		}
 		_, r.DecodeErr = wire.DecodeRequest(op, r.Body)
 		if _, again := Evaluate(w.tree, r); again.Err != wire.MarshallingError {
-			t.Errorf("%v, known to be malformed: %+v", op, again)
+			t.Errorf("%v with a recorded decoding error: outcome = %+v, want MarshallingError", op, again)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func TestEvaluate_PanicIsSystemError(t *testing.T) {
 	after := flatten(w.tree)
 	before.applied = after.applied
 	if panics < 8 || !sameFlat(before, after) {
-		t.Errorf("%d panics; the tree is changed: %v", panics, !sameFlat(before, after))
+		t.Errorf("got %d panics and tree changed = %v, want at least 8 panics and an unchanged tree", panics, !sameFlat(before, after))
 	}
 }
 

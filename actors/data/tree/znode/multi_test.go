@@ -38,7 +38,7 @@ func TestMulti_ReturnsOneResultPerOperation(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if r := w.results(); len(r) != 0 {
-		t.Errorf("an empty multi returned %+v", r)
+		t.Errorf("an empty multi returned %+v, want no results", r)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestMulti_CreatesMatchZooKeeper38And39(t *testing.T) {
 			z, _ := w.tree.Lookup(want.path)
 			_, stat := got[i].Body.(*wire.PathStatReply)
 			if got[i].Op != want.op || stat != (want.op == wire.OpCreate2) || z == nil || z.Kind != want.kind {
-				t.Errorf("version %d, operation %d: %+v, made %+v", clusterVersion, i, got[i], z)
+				t.Errorf("version %d, operation %d: got result %+v and znode %+v, want %+v", clusterVersion, i, got[i], z, want)
 			}
 		}
 	}

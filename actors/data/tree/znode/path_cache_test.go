@@ -28,7 +28,7 @@ func TestFind_PathCacheNeverReturnsStaleNode(t *testing.T) {
 			}
 		}
 		if found == 0 {
-			t.Errorf("seed %d: nothing is found", seed)
+			t.Errorf("seed %d: no lookup found a znode, so the test has checked nothing", seed)
 		}
 	}
 }

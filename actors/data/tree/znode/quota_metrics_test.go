@@ -44,6 +44,6 @@ func TestQuotas_ScanIsBounded(t *testing.T) {
 	}
 	limit("/late")
 	if got := tree.Quotas(); len(got) != 1 || got["app"].CountLimit != 5 {
-		t.Errorf("got %v, not only app, which is among the first %d znodes", got, maxQuotaNodes)
+		t.Errorf("got quotas %v, want only app, which is among the first %d znodes", got, maxQuotaNodes)
 	}
 }

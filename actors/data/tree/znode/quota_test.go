@@ -56,7 +56,7 @@ func TestQuota_StatsTrackUsage(t *testing.T) {
 	}
 }
 
-func TestQuota_CountingFiresNoWatch(t *testing.T) {
+func TestQuota_UsageUpdatesFireNoWatch(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"))
 	w.limit("/a", "count=9")
@@ -153,15 +153,15 @@ func TestQuota_OnTheZookeeperPathCountsQuotaZnodes(t *testing.T) {
 	stats := quotaPath + "/zookeeper" + statsName
 	w.ok(create("/zookeeper/x"), create(stats+"/child"))
 	if s := w.stat(stats); s.NumChildren != 1 || s.Cversion != 1 || s.Pzxid != w.zxid {
-		t.Errorf("after creating a child of zookeeper_stats: %+v", s)
+		t.Errorf("after creating a child of zookeeper_stats: Stat = %+v, want one child, cversion 1 and the latest pzxid", s)
 	}
 	w.ok(del(stats + "/child"))
 	if s := w.stat(stats); s.NumChildren != 0 || s.Cversion != 2 || s.Pzxid != w.zxid {
-		t.Errorf("after deleting a child of zookeeper_stats: %+v", s)
+		t.Errorf("after deleting a child of zookeeper_stats: Stat = %+v, want no child, cversion 2 and the latest pzxid", s)
 	}
 	w.ok(set(stats, "count=50,bytes=0"))
 	if s := w.stat(stats); s.Version != 1 || s.Mzxid != w.zxid {
-		t.Errorf("after setData on zookeeper_stats: %+v", s)
+		t.Errorf("after setData on zookeeper_stats: Stat = %+v, want version 1 and the latest mzxid", s)
 	}
 	w.ok(set("/zookeeper/x", "12345"), del(stats))
 	w.gone(stats)

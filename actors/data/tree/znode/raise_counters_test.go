@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-func TestRaiseCounters_NeverLowersACounter(t *testing.T) {
+func TestRaiseCounters_NeverLowersAZnodesVersionOrSequenceNumber(t *testing.T) {
 	w := newFixture(t)
 	w.ok(multi(create("/a"), &wire.RaiseCounters{Path: "/a", Version: 7, Aversion: 3, Sequence: 40}))
 	w.ok(multi(&wire.RaiseCounters{Path: "/a", Version: 2, Aversion: 5, Sequence: 1}))
@@ -27,7 +27,7 @@ func TestRaiseCounters_NeverLowersACounter(t *testing.T) {
 	}
 }
 
-func TestRaiseCounters_NeedsAdminUnlessItsMultiCreatesTheZnode(t *testing.T) {
+func TestRaiseCounters_NeedsAdminPermissionUnlessTheSameMultiCreatesTheZnode(t *testing.T) {
 	w := newFixture(t)
 	w.ok(multi(createACL("/a", anyone(wire.PermAll&^wire.PermAdmin)), &wire.RaiseCounters{Path: "/a", Version: 7}))
 	for want, q := range map[wire.ErrorCode]*wire.RaiseCounters{
@@ -40,7 +40,7 @@ func TestRaiseCounters_NeedsAdminUnlessItsMultiCreatesTheZnode(t *testing.T) {
 }
 
 // Earlier releases cannot decode these multis, and all servers must evaluate a record alike.
-func TestRestoreOps_MalformedBeforeTheirClusterVersion(t *testing.T) {
+func TestRestoreOps_AreRejectedUntilTheClusterVersionSupportsThem(t *testing.T) {
 	w := newFixture(t)
 	w.clusterVersion = schema.ClusterVersionRestore - 1
 	w.fails(wire.MarshallingError, multi(create("/a"), &wire.RaiseCounters{Path: "/a", Version: 7}))

@@ -157,9 +157,9 @@ func copyOf(t testing.TB, r *schema.Record) *schema.Record {
 	return again
 }
 
-// TestRandom_SameRecordsSameTrees: two trees that get the same records are equal after
-// each of them, and give the same answers and events.
-func TestRandom_SameRecordsSameTrees(t *testing.T) {
+// TestRandom_SameTransactionsProduceIdenticalTrees: two trees that get the same records are equal after each of them,
+// and give the same answers and events.
+func TestRandom_SameTransactionsProduceIdenticalTrees(t *testing.T) {
 	succeeded, kinds := 0, map[wire.OpCode]bool{}
 	for seed := range *seeds {
 		g := &workload{Rand: rand.New(rand.NewSource(int64(seed)))}
@@ -173,7 +173,7 @@ func TestRandom_SameRecordsSameTrees(t *testing.T) {
 				t.Fatalf("seed %d: record %v (%v) panicked: %v", seed, r.Zxid, r.Op, out.Panic)
 			}
 			if a.Digest() != b.Digest() || !reflect.DeepEqual(out, out2) || eventNames(events) != eventNames(events2) {
-				t.Fatalf("seed %d, %v %v: %x, %+v, %v and %x, %+v, %v", seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
+				t.Fatalf("seed %d, %v %v: one tree gives %x, %+v, %v and the other %x, %+v, %v; want equal digests, outcomes and events", seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
 					b.Digest(), out2, eventNames(events2))
 			}
 			if checkTree(t, a); t.Failed() {
@@ -209,7 +209,7 @@ func TestRandom_DigestChangesWithEveryField(t *testing.T) {
 		"kind": func(z *schema.Znode) { z.Kind++ }, "owner": func(z *schema.Znode) { z.Owner++ },
 	}
 	if fields := reflect.TypeFor[schema.Znode]().NumField(); fields != len(changes)-2 {
-		t.Errorf("a znode has %d fields, this test changes %d", fields, len(changes)-2)
+		t.Errorf("a znode has %d fields, but this test changes %d; want every field covered", fields, len(changes)-2)
 	}
 	note := func(name string, d uint64) {
 		if other, taken := seen[d]; taken {
@@ -269,7 +269,7 @@ func (m *image) load(t testing.TB) *Tree {
 	for _, p := range paths {
 		z, err := schema.UnpackZnode(m.nodes[p])
 		if err != nil || !l.AddNode(p, z) {
-			t.Fatalf("%s: %v, or its parent is missing", p, err)
+			t.Fatalf("loading %s: error = %v, want no error and an existing parent", p, err)
 		}
 	}
 	for id, b := range m.sessions {
@@ -282,9 +282,9 @@ func (m *image) load(t testing.TB) *Tree {
 	return l.Tree(m.zxid, schema.MaxClusterVersion)
 }
 
-// TestRandom_SnapshotsAreExact: each snapshot contains the tree as it was at
-// BeginSnapshot, although records are applied between its chunks.
-func TestRandom_SnapshotsAreExact(t *testing.T) {
+// TestRandom_SnapshotsAreConsistentDespiteConcurrentWrites: each snapshot contains the tree as it was at BeginSnapshot,
+// although records are applied between its chunks.
+func TestRandom_SnapshotsAreConsistentDespiteConcurrentWrites(t *testing.T) {
 	for seed := range *seeds {
 		g := &workload{Rand: rand.New(rand.NewSource(int64(1000 + seed)))}
 		tree, disk := New(), newImage()
@@ -320,12 +320,12 @@ func TestRandom_SnapshotsAreExact(t *testing.T) {
 func checkImage(t *testing.T, seed int, disk *image, begun *flat) {
 	t.Helper()
 	if disk.zxid != begun.applied || disk.digest != begun.digest {
-		t.Fatalf("seed %d: the snapshot is of %v, %x; it was begun at %v, %x", seed, disk.zxid, disk.digest, begun.applied, begun.digest)
+		t.Fatalf("seed %d: the snapshot has zxid %v and digest %x, want %v and %x as at BeginSnapshot", seed, disk.zxid, disk.digest, begun.applied, begun.digest)
 	}
 	loaded := disk.load(t)
 	checkTree(t, loaded)
 	if got := flatten(loaded); !sameFlat(got, *begun) {
-		t.Fatalf("seed %d: loaded\n%+v\nit was\n%+v", seed, got, *begun)
+		t.Fatalf("seed %d: loaded\n%+v\nwant\n%+v", seed, got, *begun)
 	}
 }
 
@@ -342,7 +342,7 @@ func TestLoader_LoadedTreeAppliesRecordsLikeOriginal(t *testing.T) {
 		disk.add(tree.ContinueSnapshot(1 << 30))
 		loaded := disk.load(t)
 		if loaded.changed() != 0 || tree.changed() != 0 {
-			t.Fatalf("seed %d: %d and %d nodes have changed", seed, loaded.changed(), tree.changed())
+			t.Fatalf("seed %d: the loaded tree has %d dirty nodes and the original %d, want none", seed, loaded.changed(), tree.changed())
 		}
 		for range *records / 2 {
 			r := g.next(tree)
@@ -367,9 +367,9 @@ func TestLoader_RefusesNodeWithoutParent(t *testing.T) {
 	}
 }
 
-// TestLoader_FindsParents: the loader finds a parent even if siblings sort between it and its children, as in /a, /a-b,
-// /a/b.
-func TestLoader_FindsParents(t *testing.T) {
+// TestLoader_FindsParentWhenSiblingsSortBeforeItsChildren: the loader finds a parent even if siblings sort between it
+// and its children, as in /a, /a-b, /a/b.
+func TestLoader_FindsParentWhenSiblingsSortBeforeItsChildren(t *testing.T) {
 	acl := wire.OpenACL
 	l := NewLoader()
 	paths := []string{"/a", "/a-", "/a--", "/a--/x", "/a-/x", "/a/b", "/a/b!", "/a/b/c", "/a/c", "/aa", "/aa/b", "/zookeeper/quota/a"}
@@ -391,7 +391,7 @@ func TestLoader_FindsParents(t *testing.T) {
 	}
 }
 
-func TestSnapshot_OnlyOneAtATime(t *testing.T) {
+func TestSnapshot_PanicsIfAnotherIsInProgress(t *testing.T) {
 	tree := New()
 	tree.BeginSnapshot()
 	defer func() {
@@ -402,8 +402,8 @@ func TestSnapshot_OnlyOneAtATime(t *testing.T) {
 	tree.BeginSnapshot()
 }
 
-// TestSnapshot_ValuesDoNotChange: the values in a snapshot stay the same when the tree changes.
-func TestSnapshot_ValuesDoNotChange(t *testing.T) {
+// TestSnapshot_IsUnaffectedByLaterWrites: the values in a snapshot stay the same when the tree changes.
+func TestSnapshot_IsUnaffectedByLaterWrites(t *testing.T) {
 	w := newFixture(t)
 	w.ok(createData("/a", "old"), create("/b"))
 	w.tree.BeginSnapshot()
@@ -430,6 +430,6 @@ func TestExpiringNodes_AreContainersAndTTLNodes(t *testing.T) {
 	n := 0
 	w.tree.EachExpiringNode(func(string, *schema.Znode, int) bool { n++; return false })
 	if n != 1 {
-		t.Errorf("%d nodes, although the function returned false for the first", n)
+		t.Errorf("visited %d nodes, want 1 because the callback returned false", n)
 	}
 }

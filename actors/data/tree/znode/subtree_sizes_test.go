@@ -29,7 +29,7 @@ func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 			n += s.Nodes
 		}
 		if n > 50 {
-			t.Errorf("a call returns %d nodes", n)
+			t.Errorf("one call returned %d nodes, want at most 50", n)
 		}
 	}
 	want := map[string]Size{"": {1, 0}, "/": {4, 3*2 + 9}, "/zookeeper": {2, 5 + 6}, "/d0": {100, 300}, "/d1": {100, 1300}, "/d2": {100, 2300}}
