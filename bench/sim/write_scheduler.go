@@ -12,7 +12,7 @@ import (
 type scheduledWrites struct {
 	*fair.WriteScheduler[forwarded]
 	term    int  // the leadership (node.roleID) for which the scheduler was created
-	polling bool // a call of WriteScheduler.Applied is already scheduled
+	polling bool // a report of applied writes to the scheduler is already scheduled
 }
 
 // forwarded is a client's write or sync that has reached the leader, from any server.

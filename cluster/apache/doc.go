@@ -22,7 +22,7 @@
 // # Clients of the old servers
 //
 // A Troupe server marks the writes that it forwards (forwardedBit), and a session id starts with the id of the server
-// that created it. So every learner can detect clients that still use the old servers (ForeignWrite): before the
+// that created it. So every learner can detect clients that still use the old servers: before the
 // cutover, when the old client ports should be closed, and after it, by staying connected as a learner that stores
 // nothing.
 //

@@ -241,7 +241,7 @@ func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 	s.want("send 3 0x200000000", "send 3 0x100000008", "commit 0x100000008 "+MarkerSessionID(me, MarkerCutover).String()+" 0", "cut 0x100000008 0")
 }
 
-// TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt: a learner that receives a Vote marker session reconnects as a
+// TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt: a learner that receives the voter marker session reconnects as a
 // follower, and then requests the reconfiguration.
 func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 	s := serves(t, Options{})

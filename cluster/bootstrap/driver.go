@@ -13,7 +13,7 @@ const RoundInterval = 250 * time.Millisecond
 type Host interface {
 	// PersistState makes the MemberState durable.
 	PersistState()
-	// Join sends a join request to a leader. Until the result goes to Bootstrapper.JoinAnswered, the server answers
+	// Join sends a join request to a leader. Until the result goes to the Bootstrapper, the server answers
 	// probes with the same NodeInfo, so that the leader can verify the request.
 	Join(leader string, info peermsg.NodeInfo)
 	// Restart restarts the server with the id and the membership in its MemberState.

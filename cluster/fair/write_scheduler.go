@@ -18,8 +18,8 @@ import (
 //   - A barrier (a sync) follows all writes that arrived earlier from the same server. Syncs do not name their session.
 //   - Without contention, nothing waits and no write is tracked.
 //
-// After a write has been admitted, by Submit or Next, the caller proposes it and calls Proposed. After Applied and
-// Flush it calls Next until that returns false.
+// After a write has been admitted, by Submit or Next, the caller proposes it and reports its zxid. After reporting
+// applied records or lifting the limit, it calls Next until that returns false.
 type WriteScheduler[T any] struct {
 	queue      *Queue[*queued[T]]
 	window     window
@@ -206,11 +206,11 @@ func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 }
 
 // Tracking reports whether any admitted write is still in flight. Only then does the caller have to report applied
-// zxids with Applied.
+// zxids.
 func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
 
 // Applied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
-// caller must call Applied again after that time.
+// caller must call it again after that time.
 func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again time.Duration) {
 	if s.resting.flow != nil && now >= s.restUntil {
 		s.queue.Release(s.resting.flow, s.resting.cost)

@@ -57,7 +57,7 @@ type Effect interface{ perform(*Machine, Host) }
 
 // The effects that a Machine returns.
 type (
-	// AwaitLog waits until the log is durable; answered by Flushed.
+	// AwaitLog waits until the log is durable. The host then passes the state of the disk to the Machine.
 	AwaitLog struct{}
 	// DelayElection postpones the next election: after Delay, the log is flushed and the election starts.
 	DelayElection struct{ Delay time.Duration }
@@ -101,7 +101,7 @@ type (
 	// Probe sends a split-brain probe to Address, in which both servers describe their histories. The host then calls
 	// OnProbeResult, even if the probe fails.
 	Probe struct{ Address string }
-	// Discover resolves the discovery addresses. The host then calls Discovered, even if the lookup fails.
+	// Discover resolves the discovery addresses. The host then reports the result, even if the lookup fails.
 	Discover struct{}
 	// NeedsOperator reports that the servers' trees differ and no quorum agrees on one, so that an operator must
 	// intervene.

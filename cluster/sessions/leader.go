@@ -12,7 +12,7 @@ import (
 // Leader is the session manager of the ensemble's leader. It decides which connection owns each session, which writes
 // may be proposed, and when sessions expire. Every server sends it the same requests, including the leader's own.
 //
-// Requests are queued until Begin supplies the existing sessions. A session is resumed only after a quorum has verified
+// Requests are queued until the existing sessions are loaded. A session is resumed only after a quorum has verified
 // this leader. Otherwise a deposed leader could give a client that comes from a newer leader a lower generation than
 // the client had there.
 type Leader struct {
@@ -23,9 +23,9 @@ type Leader struct {
 
 	self     wire.ServerID
 	learners Learners
-	table    *Table // nil until Begin
+	table    *Table // nil until the existing sessions are loaded
 	raised   bool   // the no-op record that activates the new cluster version has been proposed
-	// held queues the events that arrive before Begin.
+	// held queues the events that arrive before the existing sessions are loaded.
 	held []held
 	wall int64 // wall-clock time at monotonic time 0, in Unix milliseconds
 }
@@ -46,7 +46,7 @@ type Learners interface {
 	AppliedClusterVersion() uint8
 }
 
-// held is an event queued before Begin: a message or, if message is nil, a learner that has joined.
+// held is an event queued during startup: a message or, if message is nil, a learner that has joined.
 type held struct {
 	from    wire.ServerID
 	message peermsg.PeerMessage
@@ -265,7 +265,7 @@ func (l *Leader) Tick(now time.Duration) []wire.SessionID {
 }
 
 // ExpiryTimes returns when the sessions expire if their clients stay silent, in milliseconds since 1970. It returns nil
-// before Begin.
+// before the existing sessions are loaded.
 func (l *Leader) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]int64 {
 	if l.table == nil {
 		return nil

@@ -31,7 +31,7 @@ func (l learners) Each(f func(wire.ServerID, peermsg.JoinID)) {
 	}
 }
 
-// begun returns the session manager of server 1, which leads servers 2 and 3, after Begin.
+// begun returns the session manager of server 1, which leads servers 2 and 3, ready for requests.
 func begun(backed bool, existing map[wire.SessionID]int32) *Leader {
 	l := NewLeader(1, learners{map[wire.ServerID]peermsg.JoinID{2: 20, 3: 30}, backed})
 	l.Begin(SessionList{Epoch: 1, Sessions: existing, TickInterval: 100 * time.Millisecond}, 0, nil)
@@ -51,7 +51,7 @@ func check(t *testing.T, what string, got []Effect, want ...Effect) {
 	}
 }
 
-// TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came before Begin keep their order, and the
+// TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came in startup keep their order, and the
 // learners' connections are noted first.
 func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinID{2: 20}})

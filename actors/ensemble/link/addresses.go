@@ -36,7 +36,7 @@ func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 // Advertise sets the address that this server announces in its handshakes, in place of its address in the membership.
 func (n *Network) Advertise(address string) { n.advertised.Store(&address) }
 
-// Advertised returns the address that this server announces in its handshakes, or "" if Advertise has not set one.
+// Advertised returns the address that this server announces in its handshakes, or "" if none has been set.
 func (n *Network) Advertised() string {
 	if address := n.advertised.Load(); address != nil {
 		return *address

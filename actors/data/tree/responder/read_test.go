@@ -266,7 +266,7 @@ func TestRead_IsNotAuthorizedByALaterAddAuth(t *testing.T) {
 	r.expect(1, "1@2 /a", "2@2 NoAuth", `3@2 "x" v0`)
 }
 
-// TestRead_EveryOperationIsHandled: each read that clients may send is answered in read.go, or by the connection.
+// TestRead_EveryOperationIsHandled: each read that clients may send is answered by the Responder, or by the connection.
 func TestRead_EveryOperationIsHandled(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
@@ -276,7 +276,7 @@ func TestRead_EveryOperationIsHandled(t *testing.T) {
 			continue
 		}
 		if _, err := r.reader.answer(r.table.conns[1], wire.NewRequest(op), local, nil); err == wire.Unimplemented {
-			t.Errorf("%v is not answered in read.go", op)
+			t.Errorf("%v is not answered by the Responder", op)
 		}
 	}
 }

@@ -17,7 +17,7 @@ const (
 type place struct {
 	page   uint32
 	offset uint16
-	mark   uint8 // the znode's dirty mark for checkpoints; see Store.SetMark
+	mark   uint8 // the znode's dirty mark for checkpoints
 }
 
 // page is append-only memory for records. Freed space is never reused, so replies may refer to names and data in a page

@@ -12,7 +12,7 @@ type ConnID uint64
 // Kind is the type of a watch: data, child, persistent, or persistent recursive.
 type Kind uint8
 
-// The kinds of watches. getData and exists both set Data.
+// The kinds of watches. getData and exists both set a data watch.
 const (
 	Data Kind = iota
 	Child

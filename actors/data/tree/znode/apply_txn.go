@@ -17,7 +17,7 @@ const (
 	Remove                         // delete a node
 )
 
-// Change is one step of a Txn. Node is the new value, or for Remove the last one. Its data may share
+// Change is one step of a Txn. Node is the new value, or for a deletion the last one. Its data may share
 // memory with the request: ApplyTxn copies it.
 type Change struct {
 	Kind ChangeKind
