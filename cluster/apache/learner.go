@@ -41,7 +41,7 @@ func (o *Options) EndsWithCutoverMarker() bool {
 }
 
 // CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it
-// need not ask the old leader again. cut is the persisted zxid of the cutover, or 0.
+// need not ask the old leader again. The argument is the persisted zxid of the cutover, or 0.
 func (o *Options) CutoverCommitted(cut wire.Zxid) bool {
 	return cut != 0 && o.LastZxid == cut && o.EndsWithCutoverMarker()
 }

@@ -5,8 +5,8 @@ import "time"
 // yieldTime is how long a server that has stepped down does not stand for election.
 const yieldTime = 2 * time.Second
 
-// Yield steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. alone is true if
-// there is no other server.
+// Yield steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. The argument is true
+// if there is no other server.
 func (m *Machine) Yield(alone bool) []Effect {
 	if m.leader != m.o.Self || m.shuttingDown || alone {
 		return nil

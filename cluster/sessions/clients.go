@@ -23,8 +23,8 @@ type Clients struct {
 	over    bool
 }
 
-// NewClients returns the Clients for one attempt to join a leader. keepsLocal says whether the server has local
-// sessions, in which case OwnLocalSessions must be called.
+// NewClients returns the Clients for one attempt to join a leader. If the server has local sessions enabled,
+// OwnLocalSessions must be called.
 func NewClients(join peermsg.JoinID, keepsLocal bool) *Clients {
 	return &Clients{Forwarder: NewForwarder(join), awaits: keepsLocal}
 }

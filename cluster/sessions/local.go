@@ -35,8 +35,8 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 	return &Local{a, make(map[wire.SessionID]schema.Session)}
 }
 
-// Admit attaches a connection to a local session, creating one if the client asks for a new session and keep is true.
-// It returns nil if the request must go to the leader.
+// Admit attaches a connection to a local session, creating one if the client asks for a new session and new sessions
+// are to be local. It returns nil if the request must go to the leader.
 func (l *Local) Admit(q *Admit, keep bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
 		l.forget(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed

@@ -89,8 +89,8 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 }
 
 // TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing: a server that starts in the middle of a takeover
-// sees the Vote marker while it catches up, and rejoins as a voter before it has served a client. It must then stop
-// buffering requests.
+// sees the request to become a voter while it catches up, and rejoins as a voter before it has served a client. It must
+// then stop buffering requests.
 func TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing(t *testing.T) {
 	var role string
 	f := rejoining(&role)

@@ -42,8 +42,8 @@ func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 
 // WatchForSplitBrain monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port
 // was left open, or if its servers are restarted. A client write there is a split brain, and the result describes that
-// write. cut is the old ensemble's last zxid before the cutover. The sessions are used to warn about clients that only
-// read there.
+// write. The zxid is the old ensemble's last one before the cutover. The sessions are used to warn about clients that
+// only read there.
 func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, sessions SessionTimeouts) string {
 	at := cut
 	sessions = maps.Clone(sessions) // copy, because the learner deletes the sessions that end

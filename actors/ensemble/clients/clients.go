@@ -20,7 +20,7 @@ type Clients struct {
 }
 
 // New returns the Clients for one period of leading or following. join identifies this server's connection to the
-// leader, and local enables local sessions.
+// leader, and the last argument enables local sessions.
 func New(join peermsg.JoinID, tree *actor.PID, local bool) *Clients {
 	return &Clients{Clients: sessions.NewClients(join, local), tree: tree}
 }

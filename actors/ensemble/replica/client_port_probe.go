@@ -99,8 +99,8 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 	return false
 }
 
-// dial connects to a client port, with TLS if terms is not nil. It fails if the address turns out to be this server's
-// own client port.
+// dial connects to a client port, with TLS if a TLS configuration is given. It fails if the address turns out to be
+// this server's own client port.
 func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Config) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
