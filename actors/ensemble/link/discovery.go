@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"time"
@@ -46,6 +47,9 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	ctx, cancel := context.WithTimeout(n.done, n.o.helloTimeout)
 	defer cancel()
 	info, err := peermsg.ReadNodeInfo(c)
+	if errors.Is(err, io.EOF) { // the caller has timed out before it sent the request, and will retry
+		return credentials.ErrConnDispatched
+	}
 	if err != nil {
 		return fmt.Errorf("the peer's node info cannot be decoded: %w", err)
 	}
@@ -108,5 +112,12 @@ func (n *Network) dialDiscovery(ctx context.Context, address string) (net.Conn, 
 	if err := secured.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(explainTLSError(err), c.Close())
 	}
-	return secured, nil
+	return noCloseNotify{secured}, nil
 }
+
+// noCloseNotify is a TLS connection that closes without an alert. After a write has timed out, the alert would have the
+// wrong sequence number, and the peer would report a bad record MAC.
+type noCloseNotify struct{ *tls.Conn }
+
+// Close implements net.Conn.
+func (c noCloseNotify) Close() error { return c.NetConn().Close() }
