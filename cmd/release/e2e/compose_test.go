@@ -32,7 +32,7 @@ func (n *namespace) composeConfig(env []string, flags ...string) (map[string]com
 }
 
 // composeUp emulates 'docker compose up': it runs each service as a pod that the others can resolve by name, and waits
-// for the health checks.
+// for the health checks. The pods request CPU like those of the chart, or the other tests' pods would starve them.
 func (n *namespace) composeUp(wantServices int, flags ...string) {
 	n.Helper()
 	services, err := n.composeConfig([]string{"TROUPE_QUORUM_SECRET=0123456789abcdef0123"}, flags...)
@@ -63,6 +63,7 @@ spec:
   volumes: [{name: data, persistentVolumeClaim: {claimName: %[1]s}}]
   containers:
   - {name: server, image: %[2]q, env: %[3]s, readinessProbe: {exec: {command: %[4]s}, periodSeconds: 5, timeoutSeconds: 10},
+     resources: {requests: {cpu: 10m}},
      volumeMounts: [{name: data, mountPath: %[5]s}], securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}
 `, name, *image, variables, probe, s.Volumes[0].Target)
 	}
