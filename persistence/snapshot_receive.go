@@ -60,8 +60,7 @@ func (h dataDirs) free() (p generation, err error) {
 	return p, err
 }
 
-// Put stores the next chunk of an Export, which is synced when Put returns. The last chunk closes
-// the snapshot's database.
+// Put accepts the next chunk of an Export. The last chunk makes the snapshot durable, and closes its database.
 func (in *IncomingSnapshot) Put(chunk []byte) error {
 	complete, err := in.chunks.Put(chunk)
 	if err != nil {

@@ -360,8 +360,11 @@ func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := in.Put(chunksOf(t, 10000, 1<<20)[0]); err != nil {
-		t.Fatal(err)
+	chunks := chunksOf(t, 10000, 16<<10)
+	for _, chunk := range chunks[:len(chunks)-1] {
+		if err := in.Put(chunk); err != nil {
+			t.Fatal(err)
+		}
 	}
 	left, err := disk.Kill()
 	if err != nil {

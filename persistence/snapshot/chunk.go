@@ -3,6 +3,7 @@ package snapshot
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"iter"
 
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/ldb"
@@ -67,6 +68,15 @@ func decodeChunk(b []byte) (decodedChunk, error) {
 		rest = after
 	}
 	return p, nil
+}
+
+// chunkEntries yields the keys and values of entries that decodeChunk has verified.
+func chunkEntries(entries []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		for key, value, rest, ok := cutEntry(entries); ok && yield(key, value); {
+			key, value, rest, ok = cutEntry(rest)
+		}
+	}
 }
 
 // cutEntry splits the first entry off b; ok is false if it is not complete.

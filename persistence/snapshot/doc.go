@@ -20,10 +20,11 @@
 //
 // # Crash rules
 //
-// One Receiver.Put is one synced LevelDB batch.
-//
 // A Commit is one LevelDB transaction: synced tables, and one record in the manifest
 // that names them all. It is not in a journal. So a snapshot in use must be written by
 // transactions only: when LevelDB makes a table of a journal, it stores an older
 // sequence number, and the next start would ignore transactions committed since.
+//
+// A Receiver writes one transaction for each table, and a last one with the zxid. A partly received snapshot is never
+// used: it is not the active generation, so the next start deletes it.
 package snapshot

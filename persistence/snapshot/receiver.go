@@ -7,13 +7,16 @@ import (
 	"troupe/wire"
 )
 
-// Receiver stores the chunks of an Export in an empty snapshot.
+// Receiver stores the chunks of an Export in an empty snapshot. It collects chunks until they fill a LevelDB table, and
+// writes that table directly. Through LevelDB's journal, each byte would be written three times (preallocation, journal
+// and table), and each chunk would need an fsync.
 type Receiver struct {
 	snapshot *Snapshot
 	zxid     wire.Zxid
 	digest   uint64
 	number   uint32 // sequence number of the next expected chunk
 	after    []byte // the last key received
+	pending  []byte // entries that are not stored yet, encoded as in a chunk
 }
 
 // Receive returns a Receiver that fills s with the snapshot at zxid. digest is the tree's digest, which is stored
@@ -23,8 +26,8 @@ func (s *Snapshot) Receive(zxid wire.Zxid, digest uint64) *Receiver {
 	return &Receiver{snapshot: s, zxid: zxid, digest: digest}
 }
 
-// Put stores and syncs the next chunk, and reports whether the snapshot is complete. A complete snapshot must be
-// reopened before any other use.
+// Put accepts the next chunk, and reports whether the snapshot is complete. Only a complete snapshot is durable, and it
+// must be reopened before any other use.
 func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
 	c, err := decodeChunk(chunk)
 	if err != nil {
@@ -33,40 +36,47 @@ func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
 	if c.number != r.number || r.snapshot.Closed() {
 		return false, diskerr.BadBytes("got chunk %d, expected chunk %d", c.number, r.number)
 	}
-	last, err := r.snapshot.put(c, r.after)
+	last, err := c.lastKey(r.after)
 	if err != nil {
 		return false, err
 	}
-	r.after = append(r.after[:0], last...)
+	// An entry has the same size in a chunk as in LevelDB's write buffer, so the pending entries become one table.
+	if len(r.pending)+len(c.entries) > r.snapshot.tableBytes {
+		if err := r.flush(); err != nil {
+			return false, err
+		}
+	}
+	r.pending, r.after = append(r.pending, c.entries...), append(r.after[:0], last...)
 	r.number++
 	if !c.last {
 		return false, nil
 	}
-	err = r.snapshot.setApplied(r.zxid, r.digest, c.clusterVersion)
+	if err := r.flush(); err != nil {
+		return false, err
+	}
+	err = r.snapshot.store(r.snapshot.entries(&Checkpoint{Zxid: r.zxid, Digest: r.digest, ClusterVersion: c.clusterVersion}))
 	return err == nil, err
 }
 
-// setApplied stores the zxid, digest and cluster version of a received snapshot, once all its
-// entries are stored.
-func (s *Snapshot) setApplied(zxid wire.Zxid, digest uint64, clusterVersion uint8) error {
-	s.batch.Reset()
-	for key, value := range s.entries(&Checkpoint{Zxid: zxid, Digest: digest, ClusterVersion: clusterVersion}) {
-		s.batch.Put(key, value)
+// flush stores the pending entries.
+func (r *Receiver) flush() error {
+	if len(r.pending) == 0 {
+		return nil
 	}
-	return s.db.Commit(s.batch)
+	if err := r.snapshot.store(chunkEntries(r.pending)); err != nil {
+		return err
+	}
+	r.pending = r.pending[:0]
+	return nil
 }
 
-// put atomically stores the entries of a chunk. Their keys must ascend from the given key, which is the last one stored
-// so far. It returns the new last key.
-func (s *Snapshot) put(p decodedChunk, after []byte) (last []byte, err error) {
-	s.batch.Reset()
-	for rest := p.entries; len(rest) > 0; {
-		key, value, behind, _ := cutEntry(rest)
+// lastKey checks that the chunk's keys ascend from after, and returns the last of them, or after if there is none.
+func (c decodedChunk) lastKey(after []byte) ([]byte, error) {
+	for key := range chunkEntries(c.entries) {
 		if string(key) <= string(after) {
-			return nil, fmt.Errorf("chunk %d: %w", p.number, diskerr.BadBytes("key %x after %x", key, after))
+			return nil, fmt.Errorf("chunk %d: %w", c.number, diskerr.BadBytes("key %x after %x", key, after))
 		}
-		s.batch.Put(key, value)
-		after, rest = key, behind
+		after = key
 	}
-	return after, s.db.Commit(s.batch)
+	return after, nil
 }

@@ -31,6 +31,7 @@ type Snapshot struct {
 	parked  parkedIterators
 	// maxManifestBytes is the size at which LevelDB's manifest is rewritten.
 	maxManifestBytes int64
+	tableBytes       int // size of a full table before compression
 	zxid             wire.Zxid
 	digest           uint64
 	clusterVersion   uint8
@@ -69,7 +70,7 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 		return nil, err
 	}
 	db.Disk.ThrottleCompactions.Store(true)
-	s := &Snapshot{db: db, batch: new(leveldb.Batch), maxManifestBytes: cmp.Or(o.ManifestBytes, maxManifestBytes)}
+	s := &Snapshot{db: db, batch: new(leveldb.Batch), maxManifestBytes: cmp.Or(o.ManifestBytes, maxManifestBytes), tableBytes: lo.WriteBuffer}
 	v, err := db.Get(keyApplied)
 	if err == nil {
 		var zxid uint64
@@ -187,7 +188,7 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 		return fmt.Errorf("checkpoint at %s: the snapshot is already at %s", c.Zxid, s.zxid)
 	}
 	began := time.Now()
-	if err := s.store(c); err != nil {
+	if err := s.store(s.entries(c)); err != nil {
 		return err
 	}
 	if s.OnCheckpoint != nil {
@@ -204,9 +205,9 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 // transactionPart is the size of the batches in which a checkpoint is written to its LevelDB transaction.
 const transactionPart = 64 << 10
 
-// store writes c as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
+// store writes entries as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
 // write to an active snapshot must be a transaction: see the crash rules in doc.go.
-func (s *Snapshot) store(c *Checkpoint) error {
+func (s *Snapshot) store(entries iter.Seq2[[]byte, []byte]) error {
 	defer s.db.Disk.WithoutPauses()()
 	tr, err := s.db.Begin()
 	if err != nil {
@@ -214,7 +215,7 @@ func (s *Snapshot) store(c *Checkpoint) error {
 	}
 	defer tr.Discard() // has no effect after commit
 	s.batch.Reset()
-	for key, value := range s.entries(c) {
+	for key, value := range entries {
 		if value == nil {
 			s.batch.Delete(key)
 		} else {
