@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	"troupe/bench/loadgen"
@@ -15,8 +14,8 @@ import (
 // time from the other servers, as if it had its own machine, although it still shares their disk.
 var joinVariants = []struct {
 	name string
-	nice int
-}{{"sharing the CPUs", 0}, {"at the lowest CPU priority", 19}}
+	idle bool
+}{{"sharing the CPUs", false}, {"at the lowest CPU priority", true}}
 
 // join replaces a follower by an empty server, while clients of the other servers read and write at a fixed rate.
 func join(ctx context.Context, w *Env) (results []Result, err error) {
@@ -43,7 +42,7 @@ func join(ctx context.Context, w *Env) (results []Result, err error) {
 	err = servers.Sleep(ctx, w.Duration)
 	joins := make([]period, len(joinVariants))
 	for v := 0; v < len(joins) && err == nil; v++ {
-		joins[v], err = w.joinEmpty(ctx, i, joinVariants[v].nice)
+		joins[v], err = w.joinEmpty(ctx, i, joinVariants[v].idle)
 	}
 	if err := errors.Join(err, clients.stop()); err != nil {
 		return nil, err
@@ -65,7 +64,7 @@ func join(ctx context.Context, w *Env) (results []Result, err error) {
 }
 
 // joinEmpty restarts server i without its data, and returns the period from its start until it serves.
-func (w *Env) joinEmpty(ctx context.Context, i, nice int) (period, error) {
+func (w *Env) joinEmpty(ctx context.Context, i int, idle bool) (period, error) {
 	s := w.Servers[i]
 	if err := errors.Join(s.Kill(), w.ensemble.Wipe(i)); err != nil {
 		return period{}, err
@@ -74,8 +73,8 @@ func (w *Env) joinEmpty(ctx context.Context, i, nice int) (period, error) {
 	defer cancel()
 	began := time.Now()
 	err := s.StartWithoutWaiting()
-	if err == nil && nice != 0 {
-		err = syscall.Setpriority(syscall.PRIO_PGRP, s.Pid(), nice) // a server is its own process group, so this covers all its threads
+	if err == nil && idle {
+		err = setIdlePriority(s.Pid())
 	}
 	if err == nil {
 		err = s.WaitServing(ctx)

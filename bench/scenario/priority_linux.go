@@ -1,0 +1,35 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+)
+
+// setIdlePriority gives all threads of a process the policy SCHED_IDLE, which later threads inherit. Any other thread
+// preempts such a thread at once, whereas one with the highest nice value keeps its CPU until its time slice ends.
+func setIdlePriority(pid int) error {
+	done := make(map[int]bool)
+	for again := true; again; { // a thread that is not done yet may start another
+		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+		if err != nil {
+			return err
+		}
+		again = false
+		for _, thread := range threads {
+			id, err := strconv.Atoi(thread.Name())
+			if err != nil || done[id] {
+				continue
+			}
+			again, done[id] = true, true
+			attr := unix.SchedAttr{Policy: unix.SCHED_IDLE, Nice: 19}
+			if err := unix.SchedSetAttr(id, &attr, 0); err != nil && !errors.Is(err, unix.ESRCH) {
+				return os.NewSyscallError("sched_setattr", err)
+			}
+		}
+	}
+	return nil
+}
