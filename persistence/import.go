@@ -167,7 +167,7 @@ func (h dataDirs) writeImport(o Options, a *ImportedData) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.Commit(a.Checkpoint), s.Close()); err != nil {
+	if err := errors.Join(s.Fill(a.Checkpoint), s.Close()); err != nil {
 		return err
 	}
 	begin := wal.InitialState{SnapshotZxid: a.Zxid, AcceptedEpoch: a.AcceptedEpoch, CurrentEpoch: a.CurrentEpoch, Integrity: wal.LogIntact, ImportState: wal.ImportVerified, History: a.History}

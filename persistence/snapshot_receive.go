@@ -79,7 +79,7 @@ func (in *IncomingSnapshot) Put(chunk []byte) error {
 
 // StoreCheckpoint stores a complete snapshot that this process has built, instead of received chunks.
 func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
-	err := in.state.Commit(c)
+	err := in.state.Fill(c)
 	if err = errors.Join(err, in.closeState()); err != nil {
 		return fmt.Errorf("store a snapshot: %w", err)
 	}

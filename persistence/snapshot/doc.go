@@ -25,6 +25,6 @@
 // transactions only: when LevelDB makes a table of a journal, it stores an older
 // sequence number, and the next start would ignore transactions committed since.
 //
-// A Receiver writes one transaction for each table, and a last one with the zxid. A partly received snapshot is never
-// used: it is not the active generation, so the next start deletes it.
+// Receiver and Fill write one transaction for each table, and a last one with the zxid. A partly written snapshot is
+// never used: it is not the active generation, so the next start deletes it.
 package snapshot

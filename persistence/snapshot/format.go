@@ -19,6 +19,9 @@ const (
 	// writeBuffer is the size of LevelDB's write buffer for the snapshot database. It is small to save memory.
 	writeBuffer = 4 << 20
 
+	// compactAtTables is the number of level-0 tables from which LevelDB compacts them.
+	compactAtTables = 192
+
 	// maxManifestBytes is the size from which a snapshot's manifest is replaced by a new one.
 	maxManifestBytes = 16 << 20
 )

@@ -1,17 +1,20 @@
 package snapshot
 
 import (
+	"fmt"
 	"sync/atomic"
 	"testing"
 
+	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/disktest"
+	"troupe/persistence/internal/ldb"
 )
 
-// journalCounter is a storage that counts the bytes written to LevelDB's journals, and the tables created.
-type journalCounter struct {
+// writeCounter is a storage that counts the bytes written to LevelDB's journals, and the tables created.
+type writeCounter struct {
 	storage.Storage
 	journalBytes, tables atomic.Int64
 }
@@ -21,7 +24,14 @@ type countedJournal struct {
 	bytes *atomic.Int64
 }
 
-func (c *journalCounter) Create(fd storage.FileDesc) (storage.Writer, error) {
+func (c *writeCounter) opener(disk *faultfs.Disk) func(string) (storage.Storage, error) {
+	return func(dir string) (_ storage.Storage, err error) {
+		c.Storage, err = disk.Open(dir)
+		return c, err
+	}
+}
+
+func (c *writeCounter) Create(fd storage.FileDesc) (storage.Writer, error) {
 	w, err := c.Storage.Create(fd)
 	if fd.Type == storage.TypeTable {
 		c.tables.Add(1)
@@ -40,12 +50,9 @@ func (w countedJournal) Write(p []byte) (int, error) {
 func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 	const znodes = 10_000
 	for _, chunkBytes := range []int{1 << 10, 4 * disktest.SmallBuffer} {
-		disk, counter := faultfs.New(1, nil), new(journalCounter)
+		disk, counter := faultfs.New(1, nil), new(writeCounter)
 		o := disktest.InMemory(disk)
-		o.Open = func(dir string) (_ storage.Storage, err error) {
-			counter.Storage, err = disk.Open(dir)
-			return counter, err
-		}
+		o.Open = counter.opener(disk)
 		s := mustOpenState(t, "to", o)
 		journalBefore, r, size := counter.journalBytes.Load(), s.Receive(received, 77), 0
 		chunks := chunksOf(t, znodes, chunkBytes)
@@ -71,5 +78,39 @@ func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 			t.Errorf("chunks of %d bytes: got %d znodes, %d sessions, zxid %v and digest %d; want %d, 1, %v and 77",
 				chunkBytes, len(nodes), len(sessions), zxid, digest, znodes, received)
 		}
+	}
+}
+
+// TestFill_DoesNotRewriteItsTables fills a snapshot with so many tables that LevelDB makes writes wait for a compaction.
+func TestFill_DoesNotRewriteItsTables(t *testing.T) {
+	const tableBytes, perTable, tables = 4 << 10, 4, 400
+	disk, counter := faultfs.New(1, nil), new(writeCounter)
+	s := mustOpenState(t, "to", ldb.Options{WriteBuffer: tableBytes, Open: counter.opener(disk)})
+	var list []disktest.Node
+	for i := range perTable * tables {
+		list = append(list, disktest.Node{Path: fmt.Sprintf("/%04d", i), Value: make([]byte, tableBytes/perTable-20)})
+	}
+	c := &Checkpoint{Zxid: received, Digest: 77, ClusterVersion: 2, Nodes: disktest.Znodes(list...), Sessions: []SessionValue{{-3, []byte("session")}}}
+	if err := s.Fill(c); err != nil {
+		t.Fatal(err)
+	}
+	disktest.AwaitSize(t, "level 0", func() int64 {
+		var stats leveldb.DBStats
+		if err := s.db.LevelDB.Stats(&stats); err != nil {
+			t.Fatal(err)
+		}
+		return int64(stats.LevelTablesCounts[0])
+	}, compactAtTables-1)
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := counter.tables.Load(), int64(tables+4); got > want {
+		t.Errorf("wrote %d tables, want at most %d", got, want)
+	}
+	s = mustOpenState(t, "to", disktest.InMemory(disk))
+	nodes, sessions, _ := disktest.Load(t, s)
+	if zxid, digest := s.Applied(); len(nodes) != len(list) || len(sessions) != 1 || zxid != received || digest != 77 || s.ClusterVersion() != 2 {
+		t.Errorf("got %d znodes, %d sessions, zxid %v, digest %d and cluster version %d; want %d, 1, %v, 77 and 2",
+			len(nodes), len(sessions), zxid, digest, s.ClusterVersion(), len(list), received)
 	}
 }

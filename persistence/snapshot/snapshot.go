@@ -63,7 +63,7 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 	// Each checkpoint adds level-0 tables. Allowing many more of them than by default, and a larger level 1, avoids
 	// most compaction work. Reads do not suffer, because tables are read only at startup. The snapshot's garbage
 	// collector compacts them once they hold too much obsolete data.
-	lo.CompactionL0Trigger, lo.WriteL0SlowdownTrigger, lo.WriteL0PauseTrigger = 192, 256, 384
+	lo.CompactionL0Trigger, lo.WriteL0SlowdownTrigger, lo.WriteL0PauseTrigger = compactAtTables, 256, 384
 	lo.CompactionTotalSize = 256 << 20
 	db, err := ldb.Open(dir, ldb.KindSnapshot, o, lo)
 	if err != nil {
