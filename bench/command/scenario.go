@@ -59,6 +59,7 @@ func newScenario() *cobra.Command {
 	fs.IntSliceVar(&o.TreeZnodes, "tree-znodes", o.TreeZnodes, "large-tree: sizes of the tree, in ascending order; a fifth of the znodes have one parent")
 	fs.IntVar(&o.JoinZnodes, "join-znodes", o.JoinZnodes, "join: size of the tree")
 	fs.IntVar(&o.JoinRate, "join-rate", o.JoinRate, "join: requests per second, half of them writes")
+	fs.BoolVar(&o.OfflineFill, "offline-fill", o.OfflineFill, "large-tree, join: write troupe's data directories instead of sending creates, which is faster")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")

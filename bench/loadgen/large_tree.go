@@ -64,6 +64,27 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 	})
 }
 
+// GrowOffline sets the tree's size to n without creating anything. It returns the paths and data of all znodes and their
+// parents, in byte order of the paths, for a caller that writes a server's files.
+func (t *LargeTree) GrowOffline(n int) iter.Seq2[string, []byte] {
+	t.has = n
+	return func(yield func(string, []byte) bool) {
+		rng := rand.New(rand.NewPCG(uint64(n), 1))
+		more := yield(directories, nil) && yield(ManyChildrenParent, nil)
+		for i := 0; i < n && more; i += wideEvery {
+			more = yield(largePath(i), t.Next(rng))
+		}
+		for i := 0; i < n && more; i++ {
+			if i%wideEvery == 0 {
+				continue
+			}
+			path := largePath(i)
+			parent, _ := wire.SplitPath(path)
+			more = (narrowIndex(i)%perDirectory != 0 || yield(parent, nil)) && yield(path, t.Next(rng))
+		}
+	}
+}
+
 // narrowIndex returns the position of znode i among the znodes that are not children of ManyChildrenParent.
 func narrowIndex(i int) int { return i - i/wideEvery - 1 }
 

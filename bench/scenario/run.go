@@ -101,6 +101,9 @@ func (w *Env) start(ctx context.Context) (end func() error, err error) {
 		return end, err
 	}
 	spec := w.Spec(w.Target, w.Dir)
+	if w.fillsOffline() { // the imported data would pass for an unfinished migration
+		spec.Config = servers.MergeConfig(spec.Config, []string{"trustCopiedData=true"})
+	}
 	if w.collector {
 		logCollector(&spec)
 	}

@@ -33,7 +33,8 @@ type Sizes struct {
 	Watches                           []int // numbers of watches, in ascending order
 	TreeZnodes                        []int // tree sizes, in ascending order; a fifth of the znodes are children of one parent
 	JoinZnodes                        int
-	JoinRate                          int // requests per second, half of them writes
+	JoinRate                          int  // requests per second, half of them writes
+	OfflineFill                       bool // large-tree and join write Troupe's data directories instead of sending creates
 	SessionTimeout                    time.Duration
 }
 

@@ -28,7 +28,7 @@ func join(ctx context.Context, w *Env) (results []Result, err error) {
 	if err := w.Servers[i].Kill(); err != nil {
 		return nil, err
 	}
-	if err := loadgen.NewLargeTree(smallValue).GrowTo(ctx, w.Addrs[leader], w.JoinZnodes); err != nil {
+	if err := w.fill(ctx, loadgen.NewLargeTree(smallValue), w.JoinZnodes, rest); err != nil {
 		return nil, err
 	}
 	if err := w.awaitIdle(ctx, rest); err != nil {

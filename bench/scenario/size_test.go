@@ -21,10 +21,13 @@ func TestSizeScenarios_RunOnRealServersAtTinySizes(t *testing.T) {
 	tiny.Duration, tiny.SettleTimeout, tiny.Config = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
 	tiny.Sizes = Sizes{FailoverSessions: 300, FailoverWatches: 6000, StormSessions: 300, Watches: []int{1000, 20_000}, TreeZnodes: []int{12_000},
 		JoinZnodes: 2000, JoinRate: 200, SessionTimeout: 40 * time.Second}
-	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 8} {
+	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 8,
+		"large-tree offline": 12, "join offline": 8} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := tiny
+			name, offline := strings.CutSuffix(name, " offline")
+			o.OfflineFill = offline
 			s, _ := find(name)
 			o.Scenarios, o.EnsembleSize, o.Dir = []string{name}, s.least, t.TempDir()
 			r, err := Run(t.Context(), o)

@@ -57,16 +57,21 @@ func (w *Env) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, e
 		results = append(results, Result{fmt.Sprintf("%d znodes: %s", n, what), unit, value})
 	}
 	cpu := newCPUMeter(s.Pid())
-	if err := tree.GrowTo(ctx, s.Addr, n); err != nil {
+	if err := w.fill(ctx, tree, n, w.Servers); err != nil {
 		return nil, err
 	}
 	idleErr := w.awaitIdle(ctx, w.Servers)
-	spent, cpuErr := cpu.spent()
 	usage, usageErr := s.Usage(ctx)
-	if err := errors.Join(idleErr, cpuErr, usageErr); err != nil {
+	if err := errors.Join(idleErr, usageErr); err != nil {
 		return nil, err
 	}
-	add("CPU time to create one", "us", microsEach(spent, added))
+	if !w.fillsOffline() {
+		spent, err := cpu.spent()
+		if err != nil {
+			return nil, err
+		}
+		add("CPU time to create one", "us", microsEach(spent, added))
+	}
 	add("memory of each", "B", float64(usage.MemoryBytes-empty)/float64(n))
 	add("disk space of each", "B", float64(usage.DiskBytes)/float64(n))
 	costs, err := w.writeCosts(ctx, tree)
