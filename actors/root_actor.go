@@ -55,7 +55,7 @@ func (r *root) Receive(c actor.Context) {
 		r.startScrub(c)
 	case *replica.Serving:
 		r.serving, r.readOnly = m, false
-		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role})
+		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Leader: m.Leader})
 		if !r.served {
 			r.served = true
 			close(r.server.serving)

@@ -8,6 +8,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -91,6 +92,7 @@ func (c *conn) connected(q *wire.ConnectRequest) {
 	n.w.o.Mutation.connecting(q)
 	n.conns = append(n.conns, c)
 	c.roleID, c.asks, c.readOnly = n.roleID, n.clients, n.service() == connection.ServeReadOnly
+	c.SetLeader(n.leaderInfo())
 	c.do(c.Connect(q, n.service(), c.clock(), nil))
 }
 
@@ -188,6 +190,7 @@ func (c *conn) fromResponder(m any) {
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.received(&r) })
 			}
+			c.OnReplies(m.Replies)
 			c.do(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
 			c.do(c.DryRunPassed(nil))
@@ -210,12 +213,20 @@ func (c *conn) leaderLost() {
 }
 
 func (c *conn) leaderFound(term int) {
+	leader := c.n.leaderInfo()
 	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
 		if c.roleID = term; term == c.n.roleID {
 			c.asks = c.n.clients
 		}
+		c.SetLeader(leader)
 		c.do(c.LeaderFound(nil))
 	})
+}
+
+// leaderInfo describes the server's leader to its connections. Earlier releases do not resubmit writes.
+func (n *node) leaderInfo() sessions.LeaderInfo {
+	follows := n.follower != nil && zab.PausesWrites(n.maxVersion)
+	return sessions.LeaderInfo{ID: n.leaderID, SkipsPause: follows && !zab.PausesWrites(n.maxVersionOf(n.leaderID))}
 }
 
 // close ends the connection from the server's side.

@@ -38,6 +38,13 @@ type (
 	Touch struct{ Session wire.SessionID }
 )
 
+// LeaderInfo describes the leader to which a server's connections submit their writes.
+type LeaderInfo struct {
+	ID wire.ServerID
+	// SkipsPause is set if the leader runs a release that steps down without pausing writes first: see zab.PausesWrites.
+	SkipsPause bool
+}
+
 // Answer is what a server must do for its clients in response to a session request.
 type Answer interface{ answer() }
 

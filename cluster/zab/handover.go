@@ -12,6 +12,9 @@ import (
 // keeps proposing until all have confirmed that they forward no more. Safety does not depend on the pause: until it
 // retires, the leader is an ordinary leader, and a held write has never been sent.
 //
+// The pause leaves no trace in the log, so it does not wait for a cluster version: the leader asks every learner whose
+// release understands PauseWrites. A learner of an earlier release keeps forwarding writes until the leader retires.
+//
 // Invariant: a pause is never cancelled. The leader retires within pauseTimeout, and the pause ends with each server's
 // role.
 
@@ -47,29 +50,38 @@ const (
 	pauseConfirmed
 )
 
-// canPauseWrites reports whether any learner serves clients, and all understand PauseWrites.
-func (l *Leader) canPauseWrites() bool {
-	return len(l.present()) > 1 && l.version.active >= peermsg.MinClusterVersion(&peermsg.PauseWrites{})
+// PausesWrites reports whether a server that supports cluster versions up to maxVersion takes part in the pause.
+func PausesWrites(maxVersion uint8) bool {
+	return maxVersion >= peermsg.MinClusterVersion(&peermsg.PauseWrites{})
 }
 
-func (l *Leader) startHandover(out []Effect) []Effect {
-	if l.handover.started {
+// startHandover begins a planned step-down. Without a serving learner there is no next leader to hold writes for, and
+// the leader retires at once.
+func (t *tenure) startHandover(out []Effect) []Effect {
+	switch {
+	case t.handover.started:
+		return out
+	case len(t.present()) == 1 || !PausesWrites(t.o.ClusterVersion):
+		t.retire()
 		return out
 	}
-	l.handover = handover{started: true, deadline: l.now + pauseTimeout}
+	t.handover = handover{started: true, deadline: t.now + pauseTimeout}
 	return append(out, PauseClients{}, FlushWithin{Delay: pauseTimeout, Timer: PauseTimer})
 }
 
-// continueHandover asks the serving learners to pause, including any that have joined meanwhile, and retires once all
-// servers have confirmed or the deadline has passed.
+// retire stops accepting requests. The role ends once everything proposed is committed.
+func (t *tenure) retire() { t.phase, t.retiredAt = retiring, t.now }
+
+// continueHandover asks the serving learners to pause, including any that have joined meanwhile. It retires once all
+// servers have confirmed and their requests have been proposed, or the deadline has passed.
 func (l *Leader) continueHandover(out []Effect) []Effect {
 	if !l.handover.started || l.phase != broadcasting {
 		return out
 	}
-	confirmed := l.handover.selfPaused
+	confirmed := l.handover.selfPaused && len(l.pipeline.stalled) == 0
 	for _, id := range l.order {
 		n := l.learners[id]
-		if n.stage != serving {
+		if n.stage != serving || !PausesWrites(n.info.ClusterVersion) {
 			continue
 		}
 		if n.pause == notPaused {
@@ -81,7 +93,8 @@ func (l *Leader) continueHandover(out []Effect) []Effect {
 	if !confirmed && l.now < l.handover.deadline {
 		return out
 	}
-	l.phase, l.retiredAt, l.handover.timedOut = retiring, l.now, !confirmed
+	l.retire()
+	l.handover.timedOut = !confirmed
 	return append(out, FlushWithin{Timer: PauseTimer}) // the pending batch may have been waiting for more requests
 }
 

@@ -62,10 +62,10 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 		t.Errorf("timer = %v, want one of %v", got, pauseTimeout)
 	}
 	r.step(ClientsPaused{}).confirmsPause(2).confirmsPause(3)
-	if r.step(Shutdown{Handover: true, Now: start + pauseTimeout - 1}); !r.l.Serving() {
+	if r.step(Shutdown{Handover: true, Now: start + pauseTimeout - 1}); r.l.phase != broadcasting {
 		t.Fatal("the leader retired before the timeout, without the observer's confirmation")
 	}
-	if r.step(Flush{Now: start + pauseTimeout}); r.l.Serving() {
+	if r.step(Flush{Now: start + pauseTimeout}); r.l.phase != retiring {
 		t.Fatal("the leader still accepts writes after the timeout")
 	}
 	if r.step(Tick{start + pauseTimeout + drainTimeout + 1}); said[RoleEnded](r.out) == nil {
@@ -73,15 +73,59 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 	}
 }
 
+func TestHandover_BelowClusterVersion7PausesOnlyUpgradedLearners(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p)
+	for id, version := range map[wire.ServerID]uint8{2: schema.MaxClusterVersion, 3: schema.ClusterVersionPrevious} {
+		m := info(id, p)
+		m.ClusterVersion = version
+		r.joins(m, p)
+	}
+	r.step(Flush{}).step(Shutdown{Handover: true})
+	for id, want := range map[wire.ServerID]bool{2: true, 3: false} {
+		if _, got := told[*peermsg.PauseWrites](r.out, id); got != want {
+			t.Errorf("PauseWrites sent to server %d = %t, want %t", id, got, want)
+		}
+	}
+	if !r.step(ClientsPaused{}).acceptsWrites() {
+		t.Error("a write was dropped before the upgraded learner had paused")
+	}
+	if r.confirmsPause(2).acceptsWrites() {
+		t.Error("the leader waits for a learner that cannot pause")
+	}
+}
+
+func TestHandover_FollowsTheLeadersRemoval(t *testing.T) {
+	const withoutLeader = "server.2=b:1:2:participant\nserver.3=c:1:2:participant\n"
+	r := changing(t).step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: withoutLeader}}).answers(2, 3)
+	if r.acks(r.l.LastProposed(), 2, 3); said[PauseClients](r.out) == nil {
+		t.Fatalf("effects = %v, want PauseClients", r.out)
+	}
+	if !r.acceptsWrites() {
+		t.Fatal("a write was dropped before all servers had paused")
+	}
+	if r.step(ClientsPaused{}).confirmsPause(2).confirmsPause(3).confirmsPause(4).confirmsPause(5).acceptsWrites() {
+		t.Error("a write was proposed after all servers had paused")
+	}
+}
+
+func TestHandover_WaitsForWritesQueuedBehindAReconfig(t *testing.T) {
+	r := changing(t).step(submit(1)).step(Shutdown{Handover: true})
+	r.step(ClientsPaused{}).confirmsPause(2).confirmsPause(3).confirmsPause(4).confirmsPause(5).step(Flush{})
+	before := r.l.LastProposed()
+	if got := r.step(ReconfigValidated{Err: wire.BadVersion}).l.LastProposed() - before; got.Counter() != 2 {
+		t.Errorf("%d records were proposed, want the answer to the reconfig and the queued write", got.Counter())
+	}
+}
+
 func TestHandover_IsSkipped(t *testing.T) {
 	for name, r := range map[string]*term{
-		"below cluster version 7": servingThree(t, schema.ClusterVersionPrevious).step(Shutdown{Handover: true}),
-		"without learners":        lead(t, 1, history(5, 5)).step(Flush{}).step(Shutdown{Handover: true}),
-		"when fenced":             servingThree(t, schema.MaxClusterVersion).step(Shutdown{}),
-		"when fenced meanwhile":   servingThree(t, schema.MaxClusterVersion).step(Shutdown{Handover: true}).step(Shutdown{}),
+		"without learners":      lead(t, 1, history(5, 5)).step(Flush{}).step(Shutdown{Handover: true}),
+		"when fenced":           servingThree(t, schema.MaxClusterVersion).step(Shutdown{}),
+		"when fenced meanwhile": servingThree(t, schema.MaxClusterVersion).step(Shutdown{Handover: true}).step(Shutdown{}),
 	} {
-		if _, sent := told[*peermsg.PauseWrites](r.out, 2); sent || said[PauseClients](r.out) != nil || r.l.Serving() {
-			t.Errorf("%s: effects = %v, serving = %t; want the leader to retire without a pause", name, r.out, r.l.Serving())
+		if _, sent := told[*peermsg.PauseWrites](r.out, 2); sent || said[PauseClients](r.out) != nil || r.l.phase < retiring {
+			t.Errorf("%s: effects = %v, phase = %d; want the leader to retire without a pause", name, r.out, r.l.phase)
 		}
 	}
 }

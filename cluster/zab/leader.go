@@ -107,8 +107,8 @@ func (l *Leader) LastCommitted() wire.Zxid { return l.pipeline.committed }
 // Epoch returns the epoch, or 0 if it is not known yet.
 func (l *Leader) Epoch() wire.Epoch { return l.epoch }
 
-// Serving reports whether the leader accepts requests.
-func (l *Leader) Serving() bool { return l.phase == broadcasting }
+// Serving reports whether the leader is established, and has not begun to step down.
+func (l *Leader) Serving() bool { return l.phase == broadcasting && !l.handover.started }
 
 // CarryOver returns the in-memory state that this server's next role starts from.
 func (l *Leader) CarryOver() CarryOver {
@@ -364,9 +364,9 @@ func (l *Leader) onShutdown(e Shutdown, out []Effect) []Effect {
 	if l.phase != broadcasting {
 		return l.end(RoleEnded{Reason: "stopped"}, out)
 	}
-	if e.Handover && l.canPauseWrites() {
+	if e.Handover {
 		return l.onFlush(l.startHandover(out))
 	}
-	l.phase, l.retiredAt = retiring, l.now
+	l.retire()
 	return l.onFlush(out)
 }

@@ -21,7 +21,7 @@ import (
 //	ReconfigValidated  -> VerifyLeader      is a quorum of the new membership reachable?
 //	VerifyLeaderAck    -> Append            OpChangeServers
 //	joint commit       -> Append            OpReconfigured, then the queued requests
-//	answer committed   -> RoleEnded         if the leader is no longer a voter
+//	answer committed   -> RoleEnded         if the leader is no longer a voter, after a handover
 
 // Events and effects of a reconfiguration.
 type (
@@ -232,8 +232,10 @@ func (r *reconfigurer) leaveJointIfCommitted(out []Effect) []Effect {
 		return r.requestCheck(out)
 	}
 	r.configure(*r.config.Next)
-	out = r.keepQuorum(r.retireIfRemoved(r.rollover.finishIfQuorum(r.answer(wire.OK, out))))
-	if r.phase == ended {
+	if out = r.rollover.finishIfQuorum(r.answer(wire.OK, out)); r.removed() {
+		out = r.startHandover(out)
+	}
+	if out = r.keepQuorum(out); r.phase == ended {
 		return out
 	}
 	return r.pipeline.advance(r.readIndex.continueRound(out))

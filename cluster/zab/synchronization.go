@@ -117,7 +117,10 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 		out = s.pipeline.onSubmit(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}}}, out)
 		out = s.keepQuorum(out)
 	}
-	return s.retireIfRemoved(out)
+	if s.removed() {
+		s.retire() // it was elected only to finish its own removal
+	}
+	return out
 }
 
 // onCurrentEpochStored handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the

@@ -171,13 +171,7 @@ func (t *tenure) configure(c quorum.Config) {
 	}
 }
 
-// retireIfRemoved starts stepping down if the configuration no longer allows this server to lead. The role ends once
-// everything proposed is committed.
-func (t *tenure) retireIfRemoved(out []Effect) []Effect {
-	if t.phase == broadcasting && !t.config.MayLead(t.o.Self) {
-		t.phase, t.retiredAt = retiring, t.now
-	}
-	return out
-}
+// removed reports whether the configuration no longer allows this established leader to lead.
+func (t *tenure) removed() bool { return t.phase == broadcasting && !t.config.MayLead(t.o.Self) }
 
 func (t *tenure) isVoter(id wire.ServerID) bool { return t.config.IsVoter(id) }

@@ -14,6 +14,6 @@ var since = map[uint8]uint8{
 	(*PauseWritesAck)(nil).kind():     7,
 }
 
-// MinClusterVersion returns the cluster version that must be active before a message is sent. An existing kind never gains a field,
+// MinClusterVersion returns the cluster version that the receiver of a message must support. An existing kind never gains a field,
 // because earlier releases would reject it as malformed: add a new kind instead.
 func MinClusterVersion(m PeerMessage) uint8 { return max(since[m.kind()], schema.ClusterVersionFirst) }

@@ -21,6 +21,7 @@ import (
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/sessions"
 	"troupe/wire"
 )
 
@@ -62,6 +63,7 @@ type (
 	Serve struct {
 		TreePID, RolePID *actor.PID
 		Service          connection.ServiceLevel
+		Leader           sessions.LeaderInfo
 	}
 	// PauseWrites makes all connections hold new writes until the next LeaderLost. Once they do, Reply is sent to RolePID.
 	PauseWrites struct {
@@ -178,7 +180,7 @@ func (g *Gateway) Receive(c actor.Context) {
 			break
 		}
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID})
+			c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID, Leader: m.Leader})
 		}
 	case *PauseWrites:
 		g.onPauseWrites(c, m)
@@ -345,7 +347,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 		RemoteIP: tlsserver.JavaAddress(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil {
-		o.Tree, o.Role, o.Service = g.serve.TreePID, g.serve.RolePID, g.serve.Service
+		o.Tree, o.Role, o.Service, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
 	}
 	g.silent.add(s)
 	s.actor = session.New(o)

@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
+	"troupe/cluster/sessions"
 )
 
 // Messages from the connection's reader. The messages from the tree are declared in package tree.
@@ -51,7 +52,10 @@ type (
 	// LeaderLost reports that the server has lost its leader.
 	LeaderLost struct{}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.
-	LeaderFound struct{ Tree, Role *actor.PID }
+	LeaderFound struct {
+		Tree, Role *actor.PID
+		Leader     sessions.LeaderInfo
+	}
 )
 
 // Messages to the gateway.

@@ -34,6 +34,7 @@ type Options struct {
 	Gateway      *actor.PID
 	Tree, Role   *actor.PID // Role is the leader, follower or read-only actor. Both are nil while not serving
 	Service      connection.ServiceLevel
+	Leader       sessions.LeaderInfo // the leader when the connection was accepted
 	Stats        *metrics.Connection
 	WritesPaused bool // the connection starts as if it had received PauseWrites
 }
@@ -108,6 +109,7 @@ func New(o Options) *Session {
 	ids := append([]wire.ID{{Scheme: "ip", ID: o.RemoteIP}}, o.Identities...)
 	s := &Session{o: o, window: NewFlowWindow(o.MaxOutstanding, o.SharedLimits, o.Stats.Client(), ids)}
 	s.conn = connection.New(o.ID, &o.Settings.Limits, s, ids...)
+	s.conn.SetLeader(o.Leader)
 	if o.WritesPaused {
 		s.conn.PauseWrites()
 	}
@@ -130,6 +132,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *Frames:
 		do = s.onFrames(c, m, do)
 	case *responder.Deliver:
+		s.conn.OnReplies(m.Replies)
 		s.deliver(c, m)
 		do = s.conn.OnSyncsAnswered(m.AnsweredSyncs, do)
 	case *actor.Started:
@@ -347,6 +350,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 		return s.onLeaderLost(c, do)
 	case *LeaderFound:
 		s.o.Tree, s.o.Role, s.o.Service = m.Tree, m.Role, connection.ServeAll
+		s.conn.SetLeader(m.Leader)
 		return s.conn.LeaderFound(do)
 	}
 	return do

@@ -172,6 +172,7 @@ func (l *Leader) receiveStepDown(c actor.Context) {
 		l.flushWrites(c)
 		l.step(c, zab.Shutdown{Handover: m.Handover, Now: l.now()})
 	case *role.ClientsPaused:
+		l.flushWrites(c) // a leader that a reconfig has removed gets no Shutdown
 		l.step(c, zab.ClientsPaused{})
 	}
 }

@@ -23,6 +23,7 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -122,7 +123,10 @@ type (
 	// Unavailable says why this server is unavailable. It is repeated until the server serves.
 	Unavailable struct{ Why health.Reason }
 	// Serving says that Role is ready to serve clients.
-	Serving struct{ Role *actor.PID }
+	Serving struct {
+		Role   *actor.PID
+		Leader sessions.LeaderInfo
+	}
 	// Suspended says that there is no leader. Clients stay connected and wait for the next one.
 	Suspended struct{}
 	// RestartFromSnapshot asks the replica to stop all actors, call Finish to install a new snapshot, and restart from it.

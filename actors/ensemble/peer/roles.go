@@ -14,6 +14,7 @@ import (
 	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
 	"troupe/cluster/node"
+	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
 )
@@ -94,7 +95,12 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 	}
 	p.since = time.Time{}
 	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.has})
-	c.Send(c.Parent(), &Serving{Role: p.role})
+	c.Send(c.Parent(), &Serving{Role: p.role, Leader: p.leaderInfo()})
+}
+
+func (p *Peer) leaderInfo() sessions.LeaderInfo {
+	id := p.node.Leader()
+	return sessions.LeaderInfo{ID: id, SkipsPause: !p.leads() && !zab.PausesWrites(p.clusterVersions[id])}
 }
 
 func (p *Peer) suspend(c actor.Context) {

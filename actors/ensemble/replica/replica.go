@@ -24,6 +24,7 @@ import (
 	"troupe/actors/inject"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/sessions"
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/wire"
@@ -47,7 +48,10 @@ type (
 	// Recovered says that the replica has finished recovering from disk, after a start or restart.
 	Recovered struct{}
 	// Serving says that Tree and Role are ready to serve clients.
-	Serving struct{ Tree, Role *actor.PID }
+	Serving struct {
+		Tree, Role *actor.PID
+		Leader     sessions.LeaderInfo
+	}
 	// Suspended says that there is no leader. Clients may stay connected and wait for the next one.
 	Suspended struct{}
 	// Ended says that the replica is stopping its child actors. It restarts them from disk, unless it has received
@@ -196,7 +200,7 @@ func (r *Replica) Receive(c actor.Context) {
 			r.forgetFormer()
 			r.updateMemberState(c, m.Role)
 			r.introduce(c, m.Role)
-			r.notifyParent(c, &Serving{Tree: r.tree, Role: m.Role})
+			r.notifyParent(c, &Serving{Tree: r.tree, Role: m.Role, Leader: m.Leader})
 		}
 	case *peer.ServingReadOnly:
 		if !r.ending {

@@ -55,11 +55,17 @@ func restart(host string) string {
 }
 
 // restartWith returns a script that runs commands that restart a server, and checks that only its own client lost its
-// connection. If the server was the leader, the other clients may also lose theirs with a write in flight.
-func restartWith(commands, host string) string {
-	return "affected=" + host + "\n" +
-		"if ssh root@" + host + " troupe status /etc/troupe/zoo.cfg | grep 'Mode: leader'; then affected='" + strings.Join(hosts, " ") + "'; fi\n" +
-		on(commands, host) + "load check $affected\n"
+// connection.
+func restartWith(commands, host string) string { return disconnectsOnly(host, on(commands, host)) }
+
+// disconnectsOnly returns a script that runs another one, and checks that only the client of one host lost its
+// connection. On a stalled machine a leader may give up waiting for a server during its handover. It logs that, and the
+// other clients may then lose their connections too.
+func disconnectsOnly(host, script string) string {
+	all := strings.Join(hosts, " ")
+	timeouts := "$(for each in " + all + "; do ssh root@$each cat /var/lib/troupe/troupe_server.log; done | grep -c 'handed over, but' || true)"
+	return "before=" + timeouts + "\n" + script +
+		"if [ $before = " + timeouts + " ]; then load check " + host + "; else load check " + all + "; fi\n"
 }
 
 // finishLoad ends a script that began with startUnderLoad.

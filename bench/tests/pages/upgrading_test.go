@@ -2,6 +2,7 @@ package pages
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"troupe/bench/servers/servertest"
@@ -14,30 +15,40 @@ func previousRelease(t *testing.T) map[string]string {
 	return map[string]string{"troupe-previous": wrapper(servertest.ReleasedBinary(t, "a337e7b8"))}
 }
 
-// rolling returns a script that runs commands that restart a server on each machine in turn.
-func rolling(commands string) (script string) {
-	for _, host := range hosts {
-		script += restartWith(commands, host)
-	}
-	return script
+// findLeader returns a script that sets $leader and $followers from the output of a command that prints the ensemble's
+// health.
+func findLeader(health string) string {
+	return "leader=$(ssh root@zk1 'cd /etc/troupe; " + health + "' | awk '$3 == \"leader\" { print $2 }')\n" +
+		"followers=$(printf 'zk1\\nzk2\\nzk3\\n' | grep -v $leader)\n"
+}
+
+// leaderLast returns a script that runs commands that restart a server on each machine in turn, and on the leader last.
+func leaderLast(commands string) string {
+	return findLeader(awaitHealthy) + "for host in $followers $leader; do\n" + restartWith(commands, "$host") + "done\n"
+}
+
+// rollBack returns a script that rolls all servers back. On a stalled machine another server than the chosen one may win
+// the election, so the transfer is repeated.
+func rollBack(steps []string) string {
+	transfer := "ssh root@zk2 'cd /etc/troupe; " + strings.TrimSpace(steps[3]) + "'"
+	return restartWith(steps[1]+steps[2], "zk1") + disconnectsOnly("zk1", transfer+" || "+transfer+" || "+transfer+"\n"+onAll(awaitHealthy)) +
+		restartWith(steps[1]+steps[2], "zk2") + restartWith(steps[1]+steps[2], "zk3")
 }
 
 func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T) {
 	t.Parallel()
 	programs := previousRelease(t)
-	upgrade, rollback := stepsOf(t, "upgrading", "## Rolling upgrade", 6), stepsOf(t, "upgrading", "## Roll back before finalization", 3)
+	upgrade, rollback := stepsOf(t, "upgrading", "## Rolling upgrade", 6), stepsOf(t, "upgrading", "## Roll back before finalization", 4)
 	downgrade := stepsOf(t, "upgrading", "## Downgrade after finalization", 6)
 	privateTmp := onAll("mount -t tmpfs none /var/tmp")
-	stopLeaderLast := "leader=$(ssh root@zk1 'cd /etc/troupe; " + downgrade[1] + "' | awk '$3 == \"leader\" { print $2 }')\n" +
-		"followers=$(printf 'zk1\\nzk2\\nzk3\\n' | grep -v $leader)\n" +
-		"for host in $followers $leader; do\n" + on(downgrade[2], "$host") + "done\nload stop\n"
+	stopLeaderLast := findLeader(downgrade[1]) + "for host in $followers $leader; do\n" + on(downgrade[2], "$host") + "done\nload stop\n"
 	copyExport := "for host in $followers; do ssh root@$leader tar -cC /var/tmp downgrade | ssh root@$host tar -xC /var/tmp; done\n"
 	undo := onAll("troupe stop zoo.cfg\ncd /var/lib/troupe\nrm -r troupe version-2\nmv finalized troupe") + onAll("troupe start zoo.cfg") + onAll(awaitHealthy)
 
 	out := carryOutOnEnsemble(t, configure("clientPort=2181")+privateTmp+startUnderLoad("troupe-previous", ":2181")+
-		onAll(upgrade[1])+rolling(upgrade[2]+upgrade[3])+
-		rolling(rollback[1]+rollback[2])+
-		rolling(upgrade[2]+upgrade[3])+on(upgrade[6], "zk2")+"load check\n"+
+		onAll(upgrade[1])+leaderLast(upgrade[2]+upgrade[3])+
+		rollBack(rollback)+
+		leaderLast(upgrade[2]+upgrade[3])+on(upgrade[6], "zk2")+"load check\n"+
 		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+onAll(awaitHealthy)+"load verify\n"+
 		undo+"load verify\n", programs)
 	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)

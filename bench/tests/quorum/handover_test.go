@@ -4,12 +4,16 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
+	"troupe/wire"
 	"troupe/wire/client"
 )
 
@@ -17,7 +21,12 @@ import (
 // stops.
 func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 	t.Parallel()
-	e := start(t, mesh.Spec{})
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes", "upgrade.autoFinalize=false"}}})
+	e.handOver("stop before finalization", e.stopLeader)
+	e.up()
+	if out, err := e.troupe("ensemble", "finalize", filepath.Join(e.Dir(0), "zoo.cfg"), "--wait", waitTimeout.String()); err != nil {
+		t.Fatalf("finalize: %v\n%s", err, out)
+	}
 	e.handOver("transfer-leadership", func(leader int) []int {
 		out, err := e.troupe("ensemble", "transfer-leadership", filepath.Join(e.Dir(leader), "zoo.cfg"), "--wait", waitTimeout.String())
 		if err != nil {
@@ -25,10 +34,44 @@ func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 		}
 		return e.others()
 	})
-	e.handOver("stop", func(leader int) []int {
-		e.stop(leader)
-		return e.others(leader)
+	e.handOver("stop", e.stopLeader)
+	e.handOver("demotion by reconfig", e.demoteLeader)
+}
+
+// TestHandover_FromThePreviousReleaseKeepsUpgradedWriters: the previous release steps down without pausing writes, so
+// the upgraded servers resubmit those that it drops.
+func TestHandover_FromThePreviousReleaseKeepsUpgradedWriters(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Binary: servertest.ReleasedBinary(t, "a337e7b8")}})
+	leader := e.leader()
+	for _, i := range e.others(leader) {
+		e.Servers[i].SetBinary(binary(t))
+		if err := e.Servers[i].Restart(e.within(waitTimeout)); err != nil {
+			t.Fatal(err)
+		}
+		e.up(i)
+	}
+	if failures := e.failuresDuring(e.stopLeader); len(failures) > 0 {
+		t.Errorf("%d writers failed, want 0:\n%s", len(failures), strings.Join(failures, "\n"))
+	}
+}
+
+func (e *ensemble) stopLeader(leader int) (remaining []int) {
+	e.stop(leader)
+	return e.others(leader)
+}
+
+// demoteLeader makes the leader an observer and all other servers voters, and waits for the next leader.
+func (e *ensemble) demoteLeader(leader int) (remaining []int) {
+	members, _, _ := strings.Cut(strings.ReplaceAll(e.list(leader), ":observer", ":participant"), "\nversion=")
+	members = regexp.MustCompile(fmt.Sprintf(`(server\.%d=.*):participant`, leader+1)).ReplaceAllString(members, "$1:observer")
+	e.use(leader, func(conn *client.Conn) error {
+		_, _, err := conn.Reconfig(e.within(waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
+		return err
 	})
+	e.until("the leader is an observer", waitTimeout, func() bool { return e.mode(leader) == "observer" })
+	return e.others()
 }
 
 // handOver calls change while clients write on all servers, and checks the clients of the servers that it returns. On a
@@ -68,9 +111,13 @@ func (e *ensemble) failuresDuring(change func(leader int) (remaining []int)) (fa
 	for server := range writers {
 		for i := range writers[server] {
 			w, conn := &writers[server][i], e.session(server, waitTimeout)
+			path, err := conn.Create(ctx, "/writer", nil, wire.OpenACL, wire.ModePersistentSequential)
+			if err != nil {
+				e.Fatal(err)
+			}
 			running.Go(func() {
-				for {
-					if _, err := conn.Set(ctx, "/", nil, client.AnyVersion); err != nil {
+				for version := int32(0); ; version++ { // a write that is applied twice fails with BadVersion
+					if _, err := conn.Set(ctx, path, nil, version); err != nil {
 						w.err.Store(&err)
 						return
 					}

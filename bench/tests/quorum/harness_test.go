@@ -89,7 +89,7 @@ func plan(t *testing.T, spec mesh.Spec) *ensemble {
 	if spec.Servers == 0 {
 		spec.Servers = 3
 	}
-	spec.Kind, spec.Binary, spec.Dir = servers.Troupe, binary(t), t.TempDir()
+	spec.Kind, spec.Binary, spec.Dir = servers.Troupe, cmp.Or(spec.Binary, binary(t)), t.TempDir()
 	spec.Config = servers.MergeConfig([]string{"maxSessionTimeout=120000", "minSessionTimeout=500", "maxClientCnxns=0", "admin.serverPort=0",
 		"syncLimit=20", "peerTimeout=10000"}, spec.Config)
 	m, err := mesh.New(spec)

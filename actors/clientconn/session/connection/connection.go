@@ -82,6 +82,10 @@ type Conn struct {
 	forKeeper  bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
 	keeperFlag bool         // when the client connected, the cluster version allowed schema.FlagKeeper on forwarded writes
 	end        *CloseReason // why the connection ends, in the state Ending
+
+	leader   sessions.LeaderInfo
+	retained *retainedWrites // nil if there are none
+	counting int             // number of CountAnswered that the tree has not answered
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.

@@ -6,7 +6,7 @@
 //
 //	Serving        --leader lost-------> LeaderLost --answers counted--> AwaitingLeader
 //	LeaderLost     --new leader--------> Resuming   --answers counted--> Serving
-//	AwaitingLeader --new leader--------> Serving
+//	AwaitingLeader --new leader--------> Serving, or Resuming if writes are retained (resubmit.go)
 //	Serving        --client hangs up with requests queued--> ClientClosed --> Ended
 //
 // Reads go to this server's tree, writes and syncs to the leader. A read carries the number of requests that went to

@@ -11,8 +11,8 @@ import (
 func (c *Conn) PauseWrites() { c.paused = true }
 
 // LeaderLost makes the client's requests wait for the next leader, for a limited time, since another server may have
-// one. A client with an unanswered write is disconnected, because the write's outcome is unknown. Syncs and dry runs
-// change nothing, and are sent again.
+// one. A client with an unanswered write is disconnected, because the write's outcome is unknown, unless the write is
+// retained (resubmit.go). Syncs and dry runs change nothing, and are sent again.
 func (c *Conn) LeaderLost(do []Effect) []Effect {
 	c.paused = false
 	if c.reads && c.state < Ending {
@@ -30,7 +30,12 @@ func (c *Conn) LeaderLost(do []Effect) []Effect {
 	}
 	c.state = LeaderLost
 	c.losses++
-	return append(do, CountAnswered{}, WaitForLeader{TimerID: c.losses, Timeout: c.leaderWait()})
+	return append(c.countAnswered(do), WaitForLeader{TimerID: c.losses, Timeout: c.leaderWait()})
+}
+
+func (c *Conn) countAnswered(do []Effect) []Effect {
+	c.counting++
+	return append(do, CountAnswered{})
 }
 
 // leaderWait returns how long this client waits for a new leader before it is disconnected. Waits are staggered, so
@@ -46,29 +51,39 @@ func (c *Conn) leaderWait() time.Duration {
 }
 
 // OnAnsweredCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
-// is still unanswered, its outcome is unknown and the connection is closed.
+// is still unanswered, the connection is closed, unless the write can be resubmitted. Only the latest count matters.
 func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
-	switch {
-	case c.state != LeaderLost && c.state != Resuming:
+	if c.counting--; c.counting > 0 || c.state != LeaderLost && c.state != Resuming {
 		return do
-	case c.forwarded-answered > uint64(len(c.pending)): // a write is unanswered
-		return c.stop(because(OutcomeUnknown), do)
-	case c.state == Resuming:
-		return c.resume(do)
 	}
-	c.state = AwaitingLeader
-	return do
+	writes := int(c.forwarded-answered) - len(c.pending) // unanswered
+	switch {
+	case writes > 0 && !c.retains(writes):
+		return c.stop(because(OutcomeUnknown), do)
+	case c.state == LeaderLost:
+		c.state = AwaitingLeader
+		return do
+	case writes <= 0:
+		c.retained = nil
+		return c.resume(do)
+	case c.retained.leader == c.leader.ID:
+		return c.stop(because(OutcomeUnknown), do)
+	}
+	return c.resume(c.resubmit(writes, do))
 }
 
 // LeaderFound resumes the connection under a new leader.
 func (c *Conn) LeaderFound(do []Effect) []Effect {
-	if c.reads && c.state < Ending {
+	switch {
+	case c.reads && c.state < Ending:
 		return c.finish(because(ReadOnlyModeEnded), do)
-	}
-	switch c.state {
-	case LeaderLost:
+	case c.state != LeaderLost && c.state != AwaitingLeader:
+	case c.retained != nil: // the new leader may have committed some of these writes
 		c.state = Resuming
-	case AwaitingLeader:
+		return c.countAnswered(do)
+	case c.state == LeaderLost:
+		c.state = Resuming
+	default:
 		return c.resume(do)
 	}
 	return do

@@ -205,6 +205,7 @@ func (c *Conn) write(f *Frame, b *batch) {
 	case c.local && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
 		c.local = false
 		c.propose(c.newRecord(f), b)
+		c.retained = nil // the next role would not repeat the upgrade
 	case f.IsLarge:
 		c.await(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
 	default:
@@ -215,6 +216,7 @@ func (c *Conn) write(f *Frame, b *batch) {
 // propose adds a write for the leader to the batch.
 func (c *Conn) propose(r schema.Record, b *batch) {
 	c.forwarded++
+	c.retain(&r)
 	b.writes = append(b.writes, r)
 }
 
