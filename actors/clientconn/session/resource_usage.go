@@ -33,7 +33,7 @@ func longList(r *wire.Reply) (key any, bytes int) {
 		return nil, 0
 	}
 	switch b := body.(type) {
-	case *wire.ChildrenReply:
+	case *wire.ChildrenReply, *responder.PackedList:
 		if b.Weight() > sharedFrom {
 			key = b
 		}
@@ -58,7 +58,7 @@ func footprint(r *wire.Reply) int {
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
 		return replyOverhead + len(b.Path)
-	case *wire.DataReply, *wire.NamesReply, *wire.NamesStatReply, *wire.ChildrenReply:
+	case *wire.DataReply, *wire.NamesReply, *wire.NamesStatReply, *wire.ChildrenReply, *responder.PackedList:
 		return replyOverhead + min(b.(wire.ChunkedBody).Weight(), sharedFrom)
 	case wire.ChunkedBody:
 		return replyOverhead + b.Weight()

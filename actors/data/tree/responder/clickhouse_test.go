@@ -79,9 +79,9 @@ func TestClickHouse_LongListIsSharedAndStreamed(t *testing.T) {
 		}
 		return reply.Body.(wire.ChunkedBody)
 	}
-	first := list(q).(*wire.ChildrenReply)
-	if len(first.Data) != children || first.Weight() > 120*children {
-		t.Errorf("%d values in %d bytes, want %d in at most 120 bytes each", len(first.Data), first.Weight(), children)
+	first := list(q).(*PackedList)
+	if len(first.values) != children || first.Weight() > 40*children {
+		t.Errorf("%d values in %d bytes, want %d in at most 40 bytes each", len(first.values), first.Weight(), children)
 	}
 	if list(q) != wire.ChunkedBody(first) {
 		t.Error("the list of an unchanged tree was built twice instead of being shared")
@@ -100,8 +100,8 @@ func TestClickHouse_LongListIsSharedAndStreamed(t *testing.T) {
 		}
 	}
 	r.commit(0, 0, set("/p/"+first.Names[0], "new"))
-	if second := list(q).(*wire.ChildrenReply); string(second.Data[0]) != "new" || !bytes.Equal(first.Data[0], []byte(value)) {
-		t.Errorf("after a write the new list has %q and the earlier one %q, want each to keep its own state", second.Data[0], first.Data[0])
+	if second := list(q).(*PackedList); string(second.value(0)) != "new" || !bytes.Equal(first.value(0), []byte(value)) {
+		t.Errorf("after a write the new list has %q and the earlier one %q, want each to keep its own state", second.value(0), first.value(0))
 	}
 }
 

@@ -15,8 +15,7 @@ import (
 const (
 	// maxReplyBytes is the maximum size of a reply. It is a little below the limit of a frame's 31-bit length field.
 	maxReplyBytes = math.MaxInt32 - 64<<20
-	// longList is the minimum number of children for which a list reply references the children's data instead of
-	// copying it, and is cached as a sharedList.
+	// longList is the minimum number of children for which a reply is a PackedList, and is cached as a sharedList.
 	longList = 1000
 )
 
@@ -28,7 +27,8 @@ type sharedList struct {
 	query   wire.ListChildren // the list request, with Watch cleared
 	auth    []wire.ID
 	skipACL bool
-	reply   *wire.ChildrenReply
+	reply   wire.ChunkedBody
+	bytes   int // total length of the names
 }
 
 // dropSharedList invalidates the cached sharedList if a transaction has changed any znode.
@@ -46,52 +46,100 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 	if code != wire.OK {
 		return nil, code
 	}
-	r := &wire.ChildrenReply{}
-	r.Stat = rd.view.stat(q.Path, &z, count)
-	r.Names, r.Bytes = rd.view.children(q.Path)
-	if q.Kind != wire.AllChildren || q.Stats || q.Data {
-		if r, code = rd.describeOnce(*q, r, auth, pause); code != wire.OK {
-			return nil, code
-		}
+	all := wire.NamesStatReply{Stat: rd.view.stat(q.Path, &z, count)}
+	all.Names, all.Bytes = rd.view.children(q.Path)
+	reply, bytes, code := rd.describeOnce(*q, all, auth, pause)
+	if code != wire.OK {
+		return nil, code
 	}
 	rd.notifier.watch(cn, q.Watch, q.Path, watch.Child)
-	rd.tally.reads.add(q.Path, r.Bytes)
-	if !q.More {
-		return &r.NamesStatReply, wire.OK
-	}
-	return r, wire.OK
+	rd.tally.reads.add(q.Path, bytes)
+	return reply, wire.OK
 }
 
-// describeOnce is like describeChildren, but reuses the cached sharedList if it matches the request.
-func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) (*wire.ChildrenReply, wire.ErrorCode) {
+// describeOnce returns the reply to a list request, and the total length of its names. It reuses the cached sharedList
+// if that matches the request.
+func (rd *reader) describeOnce(q wire.ListChildren, r wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc) (reply wire.ChunkedBody, bytes int, code wire.ErrorCode) {
 	q.Watch = false
 	if s := rd.shared; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
-		return s.reply, wire.OK
+		return s.reply, s.bytes, wire.OK
 	}
-	code := rd.describeChildren(&q, r, auth, pause)
-	if code == wire.OK && len(r.Names) >= longList {
-		rd.shared = &sharedList{q, auth, rd.view.skipACL, r}
+	long := len(r.Names) >= longList
+	switch {
+	case !q.More:
+		reply, code = &r, rd.visitChildren(&q, &r, auth, pause, func(string, *schema.Znode, int) {})
+	case long:
+		reply, code = rd.packChildren(&q, &r, auth, pause)
+	default:
+		reply, code = rd.copyChildren(&q, &r, auth, pause)
 	}
-	return r, code
+	switch {
+	case code != wire.OK:
+		return nil, 0, code
+	case reply.Size() > maxReplyBytes:
+		return nil, 0, wire.BadArguments // ClickHouse would keep retrying after most other errors
+	case long && readsChildren(&q):
+		rd.shared = &sharedList{q, auth, rd.view.skipACL, reply, r.Bytes}
+	}
+	return reply, r.Bytes, wire.OK
 }
 
-// describeChildren filters the children in r by the requested kind, and adds their Stats and data if requested. A large
-// list references the data in the tree's immutable pages instead of copying it. It therefore takes about 100 bytes per
-// child regardless of the data's size, and is encoded incrementally as the client reads.
-func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) wire.ErrorCode {
-	all, below := r.Names, strings.TrimSuffix(q.Path, "/")+"/"
-	r.Names, r.Bytes = make([]string, 0, len(all)), 0
-	if q.Stats && q.Kind == wire.AllChildren {
-		r.Stats = make([]wire.Stat, 0, len(all))
-	}
+// readsChildren reports whether a list request needs more of the children than their names.
+func readsChildren(q *wire.ListChildren) bool { return q.Kind != wire.AllChildren || q.Stats || q.Data }
+
+// copyChildren returns a short list with copies of the children's Stats and small values.
+func (rd *reader) copyChildren(q *wire.ListChildren, r *wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc) (wire.ChunkedBody, wire.ErrorCode) {
+	list := &wire.ChildrenReply{}
+	code := rd.visitChildren(q, r, auth, pause, func(path string, z *schema.Znode, children int) {
+		if q.Stats {
+			list.Stats = append(list.Stats, rd.view.stat(path, z, children))
+		}
+		if q.Data {
+			list.Data = append(list.Data, rd.view.data(path, z))
+		}
+	})
+	list.NamesStatReply = *r
+	return list, code
+}
+
+// packChildren returns a long list as a PackedList.
+func (rd *reader) packChildren(q *wire.ListChildren, r *wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc) (wire.ChunkedBody, wire.ErrorCode) {
+	values := 0
 	if q.Data && q.Kind == wire.AllChildren {
-		r.Data = make([][]byte, 0, len(all))
+		values = len(r.Names)
 	}
+	p := newListPacker(values)
+	code := rd.visitChildren(q, r, auth, pause, func(path string, z *schema.Znode, children int) {
+		if q.Stats {
+			p.addStat(rd.view.stat(path, z, children))
+		}
+		if !q.Data {
+			return
+		}
+		data := z.Data
+		if rd.view.lists(path, z) {
+			data = rd.view.data(path, z)
+		}
+		page, offset := rd.tree.LocateData(path, data)
+		p.addValue(data, page, offset)
+	})
+	return p.finish(*r), code
+}
+
+// visitChildren calls visit for each child in r that is of the requested kind, and removes the others from r.
+func (rd *reader) visitChildren(q *wire.ListChildren, r *wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc, visit func(path string, z *schema.Znode, children int)) wire.ErrorCode {
+	if !readsChildren(q) {
+		return wire.OK
+	}
+	all, below, filters := r.Names, strings.TrimSuffix(q.Path, "/")+"/", q.Kind != wire.AllChildren
+	if filters {
+		r.Names, r.Bytes = []string{}, 0
+	}
+	var z schema.Znode
 	for i, name := range all {
 		if i%quick == quick-1 && pause != nil {
 			pause(1)
 		}
-		var z schema.Znode
 		path := below + name
 		count, code := rd.view.readable(path, wire.PermRead, auth, &z)
 		if code != wire.OK {
@@ -100,20 +148,10 @@ func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, 
 		if !q.Kind.Fits(z.Kind == wire.Ephemeral) {
 			continue
 		}
-		r.Names, r.Bytes = append(r.Names, name), r.Bytes+len(name)
-		if q.Stats {
-			r.Stats = append(r.Stats, rd.view.stat(path, &z, count))
+		if filters {
+			r.Names, r.Bytes = append(r.Names, name), r.Bytes+len(name)
 		}
-		switch {
-		case !q.Data:
-		case len(all) < longList || rd.view.lists(path, &z):
-			r.Data = append(r.Data, rd.view.data(path, &z))
-		default:
-			r.Data = append(r.Data, z.Data)
-		}
-	}
-	if r.Size() > maxReplyBytes {
-		return wire.BadArguments // ClickHouse would keep retrying after most other errors
+		visit(path, &z, count)
 	}
 	return wire.OK
 }

@@ -196,8 +196,9 @@ func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID
 		if p, ok := body.(wire.ChunkedBody); ok {
 			bytes += p.Size()
 		}
-		if l, ok := body.(*wire.ChildrenReply); ok {
-			weight += l.Weight()
+		switch body.(type) {
+		case *wire.ChildrenReply, *PackedList:
+			weight += body.(wire.ChunkedBody).Weight()
 		}
 		r.Results = append(r.Results, wire.Result{Op: op.Op(), Err: code, Body: body})
 	}
