@@ -117,6 +117,11 @@ func (s *commandService) finalize(q *query, o *object) {
 // follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
 // leader already.
 func (s *commandService) transferLeadership(q *query, o *object) {
+	if !q.caller.Authenticated && (s.o.Info.KeeperDenies("rqld") || s.o.Info.KeeperDenies("ydld")) { // the command does what those words do
+		s.audit(q.Request, q.caller, "transferLeadership", true)
+		q.fail(o, http.StatusForbidden, "Not authorized: authenticate, or add rqld and ydld to four_letter_word_allow_list")
+		return
+	}
 	r, to := s.o.Info.Health(q.tree), wire.Nobody
 	if text := q.URL.Query().Get("to"); text != "" {
 		var err error

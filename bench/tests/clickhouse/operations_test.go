@@ -63,6 +63,31 @@ func TestReload_AppliesAllowListAndUsesKeeperKeyNames(t *testing.T) {
 	}
 }
 
+func TestAllowList_AlsoKeepsAnonymousCallersFromTransferringLeadership(t *testing.T) {
+	t.Parallel()
+	raft, err := servers.FreePorts(2)
+	require.NoError(t, err)
+	restricted := startKeeper(t, 1, raft, "<four_letter_word_allow_list>ruok,rqld</four_letter_word_allow_list>")
+	open := startKeeper(t, 2, raft, "")
+	// Server 9 is not a member, so an authorized request ends with a conflict.
+	for k, want := range map[*keeper]int{&restricted: http.StatusForbidden, &open: http.StatusConflict} {
+		k.awaitOutput(t, "leadership cannot be transferred", "ensemble", "transfer-leadership", "--to", "9") // as the server's user
+		q, err := http.NewRequest(http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/commands/transfer_leadership?to=9", k.http), nil)
+		require.NoError(t, err)
+		q.Header.Set("Authorization", "ip")
+		wait.Succeeds(t, "the anonymous request is answered", func() error {
+			r, err := http.DefaultClient.Do(q)
+			if err != nil {
+				return err
+			}
+			if require.NoError(t, r.Body.Close()); r.StatusCode != want {
+				return fmt.Errorf("status %d, want %d", r.StatusCode, want)
+			}
+			return nil
+		})
+	}
+}
+
 func TestCommands_ReportSettingsByKeeperKeyNames(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(3)
