@@ -10,13 +10,13 @@ import (
 type Forwarder struct {
 	join    peermsg.JoinID
 	ticket  uint64            // id of the last request
-	admits  map[uint64]*Admit // pending requests, by ticket
-	syncs   map[uint64]any    // pending syncs, by ticket
+	admits  map[uint64]*Admit // pending requests to open or resume a session, by request id
+	syncs   map[uint64]any    // pending syncs, by request id
 	touched map[wire.SessionID]struct{}
-	order   []wire.SessionID // keys of touched; iterating over it keeps simulations deterministic
+	order   []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
 }
 
-// Admit asks for a connection to be attached to a session, or to a new one if Session is 0.
+// Admit is a connection's request to resume a session, or to open a new one if Session is 0.
 type Admit struct {
 	Conn          uint64
 	Session       wire.SessionID
@@ -26,15 +26,16 @@ type Admit struct {
 	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a
 	// local session.
 	PasswordUnverified bool
-	// MissingAfterSync is true if the session is still not in the tree after a sync.
+	// MissingAfterSync is true if the session is still not in this server's tree after a sync with the leader, so it
+	// cannot be a global session.
 	MissingAfterSync bool
 }
 
-// Further requests that a server's connections make of the leader.
+// Other requests that client connections send to the leader, through their own server.
 type (
 	// Submit asks the leader to propose the writes of one connection.
 	Submit struct{ Requests []schema.Record }
-	// Touch says that a session's client has sent something.
+	// Touch reports client activity on a session, which renews its timeout.
 	Touch struct{ Session wire.SessionID }
 )
 
@@ -93,7 +94,8 @@ func (a *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
 	return &peermsg.OpenSessionRequest{JoinID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
-// Sync returns a request for the leader's last proposed zxid. The reply becomes an AwaitZxid that carries waiting.
+// Sync returns a request for the leader's last proposed zxid. The leader's reply becomes an AwaitZxid, which hands the
+// argument back to the caller.
 func (a *Forwarder) Sync(waiting any) *peermsg.SyncRequest {
 	a.ticket++
 	a.syncs[a.ticket] = waiting
@@ -104,14 +106,15 @@ func (a *Forwarder) Sync(waiting any) *peermsg.SyncRequest {
 // it.
 const independent = 1 << 63
 
-// IndependentSync is like Sync, for a connection that has no write in flight.
+// IndependentSync is like Sync, for a connection that has no write in flight. The leader need not queue such a sync
+// behind other connections' writes.
 func (a *Forwarder) IndependentSync(waiting any) *peermsg.SyncRequest {
 	a.ticket++
 	a.syncs[a.ticket|independent] = waiting
 	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket | independent}
 }
 
-// IsIndependentSync reports whether a request is from IndependentSync.
+// IsIndependentSync reports whether a sync comes from a connection that has no write in flight.
 func IsIndependentSync(q *peermsg.SyncRequest) bool { return q.RequestID&independent != 0 }
 
 // Touch records client activity on a session, for the next TakeTouched.
@@ -162,7 +165,7 @@ func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		delete(a.syncs, m.RequestID)
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
-		// even from an earlier leader, since the generation shows staleness
+		// Accept this even from an earlier leader: the generation ensures that only an older connection is closed.
 		return SessionMoved{m.Session, m.Generation}
 	}
 	return nil

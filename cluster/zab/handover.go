@@ -37,11 +37,11 @@ type handover struct {
 	started    bool
 	deadline   time.Duration
 	selfPaused bool   // this server's own connections have paused
-	timedOut   bool   // the leader has retired without all confirmations
-	lastRound  uint64 // the VerifyLeader round that follows the last commit; 0 until it has started
+	timedOut   bool   // the leader has stepped down before all servers confirmed the pause
+	lastRound  uint64 // the heartbeat round that confirms delivery of the last commit; 0 before it starts
 }
 
-// pauseState is a learner's part in a handover.
+// pauseState says how far a learner has got with pausing its clients' writes before the leader steps down.
 type pauseState int
 
 const (

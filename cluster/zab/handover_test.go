@@ -130,7 +130,7 @@ func TestHandover_IsSkipped(t *testing.T) {
 	}
 }
 
-func TestFollower_ConfirmsThePauseAfterItsConnections(t *testing.T) {
+func TestFollower_AcksPauseWritesOnlyAfterItsClientsHavePaused(t *testing.T) {
 	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 2}, history(5, 5), nil)
 	if out := f.Step(Received{From: 1, Message: &peermsg.PauseWrites{JoinID: 2}}, nil); len(out) != 1 || said[PauseClients](out) == nil {
 		t.Fatalf("effects = %v, want only PauseClients", out)

@@ -31,7 +31,8 @@ type Options struct {
 	HoldClusterVersion bool
 	// ClusterID is the cluster id to assign if the ensemble has none yet.
 	ClusterID string
-	// TenureID is a random number that identifies this tenure: see peermsg.Tenure.
+	// TenureID is a random number that identifies this period of leadership, which may span several epochs. See
+	// peermsg.Tenure.
 	TenureID uint64
 	// InitTimeout bounds how long discovery and synchronization may make no progress. QuorumTimeout bounds the wait for
 	// a quorum to join.
@@ -212,18 +213,20 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	switch m := e.Message.(type) {
 	case *peermsg.FollowerInfo:
 		if m.JoinID <= l.joins[e.From] {
-			return out // stale attempt: messages queued before this tenure can arrive after newer ones
+			// Ignore an older join attempt: messages queued before this server was elected can arrive after newer ones.
+			return out
 		}
 		l.joins[e.From] = m.JoinID
 		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
-		if m.JoinID.MatchesDirection(e.From, l.o.Self) { // otherwise it ends this server's own attempt to join the sender
+		// A Leave in the other direction only ends this server's own attempt to join the sender.
+		if m.JoinID.MatchesDirection(e.From, l.o.Self) {
 			l.joins[e.From] = max(l.joins[e.From], m.JoinID)
 		}
 	}
 	n := l.learners[e.From]
 	if n == nil || n.join != joinOf(e.Message) {
-		return out // from an earlier attempt to join
+		return out // ignore a message from an earlier attempt to join
 	}
 	l.lastProgress, n.heard = l.now, l.now
 	switch m := e.Message.(type) {
@@ -282,7 +285,7 @@ func joinOf(m peermsg.PeerMessage) peermsg.JoinID {
 		return m.JoinID
 	case *peermsg.Leave:
 		return m.JoinID
-	case *peermsg.SnapshotCredit: // only shows that the learner is alive
+	case *peermsg.SnapshotCredit: // acknowledges a snapshot chunk, and matters here only as a sign of life
 		return m.JoinID
 	}
 	return 0
@@ -323,7 +326,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 // onFlush sends what was proposed since the last Flush to this server's log and to the learners,
 // and tells the learners what is committed.
 func (l *Leader) onFlush(out []Effect) []Effect {
-	l.version.raise() // raise now, because a member may be down again by the next request
+	l.version.raise() // check on every flush, because a member may be down again by the next request
 	if !l.pipeline.full() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
 		out = l.pipeline.seal(out)
 	}
@@ -331,7 +334,8 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 		out = l.replicator.replicate(l.learners[id], out)
 	}
 	out = l.continueHandover(l.watchDisk(out))
-	if l.learnerLost { // report at once, or a follower might still tell operators that it is safe to stop
+	// Report a lost learner at once, or a follower might still tell operators that stopping a server is safe.
+	if l.learnerLost {
 		out = l.reporter.send(out)
 	}
 	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed {
@@ -340,7 +344,8 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 	return out
 }
 
-// endIfDrained ends a retiring leader's role once the learners have its last records, or after drainTimeout.
+// endIfDrained ends the role of a leader that is stepping down, once the learners have its last records, or after
+// drainTimeout.
 func (l *Leader) endIfDrained(out []Effect) []Effect {
 	drained := l.learnersCaughtUp(l.pipeline.committed)
 	if drained && l.handover.started {

@@ -61,7 +61,7 @@ type reconfigurer struct {
 	version   *versionGate
 
 	change    *change   // the reconfig request in progress, or nil
-	jointZxid wire.Zxid // zxid of the record that config.Next comes from
+	jointZxid wire.Zxid // zxid of the record that started the joint configuration
 }
 
 // change is a reconfig request in progress. Other requests are queued until it is answered.
@@ -69,9 +69,9 @@ type change struct {
 	request        schema.Record
 	asked          bool // ValidateReconfig has been sent
 	lists          schema.ChangeServers
-	to             quorum.Config // lists.To, parsed; empty until ReconfigValidated
-	round          uint64        // the VerifyLeader round that probes the new membership; 0 until ReconfigValidated
-	since          time.Duration // when the request arrived; reset by ReconfigValidated
+	to             quorum.Config // the new configuration; empty until the request has been validated
+	round          uint64        // the heartbeat round that probes the new voters; 0 before validation
+	since          time.Duration // when the request arrived, or was validated
 	clusterVersion uint8         // the cluster version that the change activates
 }
 
@@ -101,7 +101,7 @@ func changed(r *schema.Record) quorum.Config {
 	return c
 }
 
-// changedTo is like changed, and also returns the new membership as text.
+// changedTo returns the joint configuration in an OpChangeServers record, and the new membership as text.
 func changedTo(r *schema.Record) (c quorum.Config, list string) {
 	lists, err := schema.DecodeChangeServers(r.Body)
 	from, err1 := quorum.ParseConfig(lists.OldMembership)

@@ -14,9 +14,9 @@ import (
 type phase int
 
 const (
-	awaitingQuorum phase = iota // until a quorum has joined
-	discovering                 // until a quorum has accepted the epoch
-	synchronizing               // until a quorum has the leader's history
+	awaitingQuorum phase = iota // waiting for a quorum to join
+	discovering                 // waiting for a quorum to accept the new epoch
+	synchronizing               // waiting for a quorum to have the leader's history
 	broadcasting
 	retiring // stepping down: accepts no new requests, but commits those already proposed
 	ended
@@ -32,12 +32,12 @@ type tenure struct {
 
 	now          time.Duration
 	lastProgress time.Duration // time of Start, or of the last message from a learner
-	retiredAt    time.Duration // when phase became retiring
+	retiredAt    time.Duration // when the leader began to step down
 	handover     handover
 
 	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
 	config quorum.Config // the membership according to this server's log, including uncommitted records
-	quorum quorum.Quorum // the quorums of config
+	quorum quorum.Quorum // the quorum rule of the current membership
 	learnerSet
 }
 

@@ -30,15 +30,15 @@ type Options struct {
 	Position               zab.Position
 	Senders                *role.Senders
 	Log, Tree              *actor.PID
-	InitialMembership      string                      // from the configuration file, in the format of /zookeeper/config
+	InitialMembership      string                      // the membership in zoo.cfg, formatted like /zookeeper/config
 	ReconfigRules          serverlist.Rules            // validates the memberships that reconfig asks for
 	ExportSnapshot         Exporter                    // reads snapshots for learners that are far behind
-	SessionPassword        func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
+	SessionPassword        func(wire.SessionID) []byte // derives a session's password from its id; may be nil
 	TickTime               time.Duration
 	ContainerCheckInterval time.Duration // interval between sweeps for expired containers and TTL nodes; 0 disables them
 	MaxContainersPerCheck  int           // maximum number of containers and TTL nodes that one sweep deletes
 	MaxNeverUsedInterval   time.Duration
-	LocalSessions          bool // local sessions are enabled; see clients.OwnLocalSessions
+	LocalSessions          bool // local sessions are enabled (localSessionsEnabled)
 	Logger                 zerolog.Logger
 	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for metrics
 	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
@@ -63,13 +63,13 @@ type Leader struct {
 	writes    *fair.WriteScheduler[request]
 	admission *admission.Controller // provides the policy by which writes are scheduled
 	turn      supervise.BatchFlusher
-	unsent    bool // events have been handled since the last zab.Flush
+	unsent    bool // the Zab state machine may have output that has not been flushed
 	over      bool
 	timers    map[any]*time.Timer // pending timers, keyed by the message that each sends
 	sending   map[wire.ServerID]*transfer
 	pinned    map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
 	upgrade   upgrade
-	refuses   bool          // writes that add data are refused for lack of memory, as last logged
+	refuses   bool          // whether writes were last logged as refused for lack of memory
 	reconfig  schema.Record // the reconfig request that is being validated
 	expiring  expiring
 	autopilotState
@@ -188,7 +188,8 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
 	l.after(c, l.every, tick{})
-	// Only the leader's own memory usage is known until followers have joined. The first proposals need it.
+	// Sample this server's memory before starting. Followers have not reported theirs yet, and the first proposals
+	// already need the memory flags.
 	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
 	l.step(c, zab.Start{Now: l.now()})
 }
@@ -215,7 +216,7 @@ func (l *Leader) after(c actor.Context, d time.Duration, m any) {
 // step feeds an event to the Zab state machine, and performs the resulting effects.
 func (l *Leader) step(c actor.Context, e zab.Event) {
 	effects := l.zab.Step(e, l.effects[:0])
-	l.effects = nil // do not reuse the buffer yet: an effect may call step again
+	l.effects = nil // detach the buffer, because performing an effect may call step recursively
 	for _, f := range effects {
 		l.perform(c, f)
 	}

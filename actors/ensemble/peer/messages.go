@@ -33,15 +33,15 @@ type (
 	// up says that the link to another server is connected.
 	up struct {
 		peer           wire.ServerID
-		clusterVersion uint8 // the highest cluster version that it supports
-		checksACLs     bool  // it is configured to check ACLs
-		imported       bool  // it holds only restored or imported data
+		clusterVersion uint8 // the highest cluster version that the other server supports
+		checksACLs     bool  // the other server is configured to check ACLs
+		imported       bool  // the other server holds only restored or imported data
 	}
 	// down says that the link to another server is disconnected.
 	down struct {
 		peer   wire.ServerID
-		told   *actor.PID    // the role that the link has already notified, or nil
-		losses *atomic.Int32 // the link's count of disconnects that the peer has not handled; see direct
+		told   *actor.PID    // the leader or follower actor that the link has already notified, or nil
+		losses *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
 	}
 	// met carries another server's handshake message (Hello). It is sent even if the link is then refused.
 	met struct {
@@ -50,7 +50,7 @@ type (
 	}
 	// unlisted says that another server refuses this one because it is not in that server's membership.
 	unlisted struct{ peer wire.ServerID }
-	// answers says whether another server's quorum port accepts connections.
+	// answers reports whether another server's quorum port accepts connections.
 	answers struct {
 		peer wire.ServerID
 		open bool
@@ -92,7 +92,7 @@ type (
 	}
 	// discovered carries the resolved discovery addresses; none if the lookup failed.
 	discovered struct{ addresses []string }
-	// silent says that unknownPeerTimeout has expired for a non-member's link.
+	// silent is the timeout for a non-member's link to come up. The link is dropped if it is still down.
 	silent struct{ id wire.ServerID }
 	// statusReportDue triggers the periodic report of why this server is unavailable.
 	statusReportDue struct {
@@ -101,7 +101,7 @@ type (
 	}
 )
 
-// Messages from the replica.
+// Messages from the parent, the replica actor.
 type (
 	// Shutdown asks the peer to end its role gracefully and close its links; answered by Stopped.
 	Shutdown struct{}

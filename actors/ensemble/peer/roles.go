@@ -78,7 +78,8 @@ func (p *Peer) onServing(c actor.Context, m *role.Serving) {
 	}
 }
 
-// serve begins to serve clients.
+// serve starts serving clients: it hands the local sessions to the leader or follower, and tells the elector and the
+// replica.
 func (p *Peer) serve(c actor.Context, f node.Serve) {
 	if p.o.LocalSessions != nil {
 		p.o.LocalSessions.MarkGlobal(p.created)

@@ -66,11 +66,11 @@ type (
 		PendingReason string
 		Err           error
 	}
-	// Closed answers Close.
+	// Closed reports that a graceful Close is complete, with any error from closing the files.
 	Closed struct{ Err error }
 )
 
-// Messages from the parent.
+// Messages from the parent, the server's root actor.
 type (
 	// Close asks for a graceful shutdown; answered by Closed.
 	Close struct{}
@@ -85,7 +85,7 @@ type (
 	// checks whether the server is still a member or must rejoin.
 	checkPendingLeave struct {
 		role  *actor.PID
-		since time.Time // when role started serving
+		since time.Time // when the leader or follower started serving
 	}
 	// recoveryDone carries the result of recovery from disk.
 	recoveryDone struct {
@@ -112,7 +112,7 @@ const retainedLog = 128 << 20
 type retainingLog struct {
 	*wal.Log
 	checkpointed atomic.Bool   // there is a checkpoint
-	covered      atomic.Uint64 // a checkpoint has the records up to this zxid
+	covered      atomic.Uint64 // the zxid up to which a checkpoint covers the log
 }
 
 func newRetainingLog(m *recovered) *retainingLog {
@@ -139,7 +139,8 @@ func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry
 	}
 	entries, err := l.Log.Read(from, maxBytes)
 	if errors.Is(err, persistence.ErrDamaged) && uint64(from) <= l.covered.Load() {
-		// Send a snapshot instead: the quorum may need this learner before this server can be repaired.
+		// The log is corrupt. Report it as trimmed so that the learner gets a snapshot, because the quorum may need
+		// that learner before this server can be repaired.
 		return nil, persistence.ErrTrimmed
 	}
 	return entries, err
@@ -159,23 +160,23 @@ type Options struct {
 	Log         zerolog.Logger
 	Network     *link.Network // nil for a standalone server
 	ProcessID   uint64        // identifies this OS process; restarts of the replica do not change it
-	LastCounter uint32        // the zxid counter for an epoch rollover; see zab.Options.RolloverCounter
+	LastCounter uint32        // the zxid counter at which the epoch rolls over; 0 selects the default
 }
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
 type Replica struct {
 	o           Options
 	disk        *disk           // nil while no files are open
-	busy        *sync.WaitGroup // goroutines of this incarnation that use the disk
+	busy        *sync.WaitGroup // goroutines that use the disk, which must end before the files close
 	children    map[string]bool // ids of the children that have not terminated
-	starts      []time.Time     // start times of the recent incarnations
-	booting     bool            // an incarnation is being recovered from disk
-	ending      bool            // the incarnation is over, but its files are not closed yet
-	closing     bool            // no further incarnation will be started
+	starts      []time.Time     // times of the recent restarts, to detect a crash loop
+	booting     bool            // recovery from disk is in progress
+	ending      bool            // the child actors are stopping, and the files are not closed yet
+	closing     bool            // the replica is shutting down, and will not restart
 	replace     func() error    // installs a snapshot received from the leader; nil if there is none
 	tree        *actor.PID
 	peer        *actor.PID
-	failure     error     // what ended the incarnation
+	failure     error     // the error that has stopped the child actors
 	servers     *ensemble // nil for a standalone server
 	cancelStart func()    // cancels the recovery
 	oldEnsemble
@@ -213,7 +214,7 @@ func (r *Replica) Receive(c actor.Context) {
 	case *peer.Suspended:
 		r.notifyParent(c, &Suspended{})
 	case *peer.RestartFromSnapshot:
-		if !r.ending { // otherwise the files may already be closed, so the snapshot is discarded
+		if !r.ending { // while the children are stopping, the files may already be closed, so the snapshot is discarded
 			r.replace = m.Finish
 		}
 		r.end(c)
@@ -268,7 +269,7 @@ func (r *Replica) boot(c actor.Context) {
 
 func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	r.booting = false
-	if m.err != nil && r.closing { // cancelStart has ended the recovery
+	if m.err != nil && r.closing { // the shutdown has canceled the recovery
 		r.notifyParent(c, &Closed{})
 		return
 	}
@@ -297,7 +298,8 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 		return
 	}
 	r.o.Metrics.Znodes.Store(int64(m.r.tree.Counts().Nodes))
-	r.o.Metrics.ObserveApplied(m.r.tree.AppliedZxid(), 0) // from now on, only the tree's actor may use the tree
+	// Read the tree now, because only the tree actor may access it once that is spawned.
+	r.o.Metrics.ObserveApplied(m.r.tree.AppliedZxid(), 0)
 	r.o.Metrics.Disk.ObserveRecovery(m.r.took, m.r.tookLog, m.r.replayed)
 	r.spawn(c, m.r)
 	r.notifyParent(c, &Recovered{})

@@ -50,7 +50,7 @@ func TestClickHouse_QuotaErrorUsesAKeeperErrorCode(t *testing.T) {
 	r.expect(3, "7@10 Quota has exceeded")
 }
 
-func TestClickHouse_NonBMPPathsNeedKeeperFlag(t *testing.T) {
+func TestClickHouse_NonBMPUnicodePathsAreValidOnlyInKeeperMode(t *testing.T) {
 	r := clients(t)
 	r.commit(2, 1, create("/😀", ""))
 	r.expect(2, "1@4 BadArguments")
@@ -62,7 +62,7 @@ func TestClickHouse_NonBMPPathsNeedKeeperFlag(t *testing.T) {
 	r.expect(1, "2@5 /😀", "3@6 v1", "4@7 BadArguments", "5@8")
 }
 
-func TestClickHouse_LongListIsSharedAndStreamed(t *testing.T) {
+func TestClickHouse_LargeChildListIsCachedAndStreamed(t *testing.T) {
 	const children = 70_000
 	r := clients(t)
 	r.commit(0, 0, create("/p", ""))
