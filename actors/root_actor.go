@@ -86,7 +86,7 @@ func (r *root) Receive(c actor.Context) {
 		r.onRepaired(c, m)
 	case *tree.GetStats, *tree.SaveCheckpoint, *responder.Inspect, *responder.MeasureSizes, *responder.SampleWatches, *responder.FindSession:
 		r.forwardQuery(c)
-	case *sessions.Submit, *role.TransferLeadership: // an operator's request, which is repeated until it has taken effect
+	case *sessions.Submit, *role.TransferLeadership: // an operator's request; it may be dropped, since the caller retries until it takes effect
 		if r.serving != nil && !r.readOnly {
 			c.Send(r.serving.Role, m)
 		}
@@ -135,7 +135,7 @@ func (r *root) beginShutdown(c actor.Context, err error) {
 		return
 	}
 	r.stopping = true
-	c.Send(r.replicaPID, &replica.Close{}) // leadership is transferred while clients are still connected
+	c.Send(r.replicaPID, &replica.Close{}) // close the replica before the gateway, so that clients stay connected during the leadership transfer
 }
 
 func (r *root) onStarted(c actor.Context) {

@@ -39,7 +39,7 @@ const (
 	// takes a few hundred microseconds of CPU time. Under contention, LaneCPU admits only MaxBatchCost per CPU: more
 	// work would wait in Go's run queue, which is FIFO rather than fair.
 	MaxBatchCost = 128
-	// maxConnects is the capacity of the Connects lane: the number of sessions that may be created concurrently.
+	// maxConnects is the number of sessions that may be created concurrently under contention.
 	maxConnects = 96
 	// stallAfter is how long the CPU lane may go without any capacity being released before it counts as stalled. The
 	// requests in it must then be blocked on something other than the CPU, so their grants become stale and no longer

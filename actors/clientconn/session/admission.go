@@ -21,7 +21,7 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 	perReply := int(w.replyBytes.Load())
 	n, extra := nextBatch(frames, w.MaxBatch()*fair.UnitBytes/(fair.UnitBytes+perReply))
 	m := &Frames{ReceivedAt: at, Frames: frames[:n:n], ExtraOps: extra}
-	if large != nil { // reader.expect has already taken one credit for the large request
+	if large != nil { // one credit was already taken when the large request's memory was reserved
 		m.LargeBytes, m.Grants[1] = large.size, large.grant
 		w.ChargeCredits(n + extra - 1)
 	} else if !w.own.Acquire(n + extra) {

@@ -32,11 +32,11 @@ type Options struct {
 	RemoteIP     string
 	Identities   []wire.ID // from the client's certificate
 	Gateway      *actor.PID
-	Tree, Role   *actor.PID // Role is the leader, follower or read-only actor. Both are nil while not serving
+	Tree, Role   *actor.PID // the tree actor, and the leader, follower or read-only actor; both nil while the server is not serving
 	Service      connection.ServiceLevel
 	Leader       sessions.LeaderInfo // the leader when the connection was accepted
 	Stats        *metrics.Connection
-	WritesPaused bool // the connection starts as if it had received PauseWrites
+	WritesPaused bool // the connection starts with writes paused, because a leadership transfer is in progress
 }
 
 // Settings are the same for all connections.
@@ -65,7 +65,7 @@ type FourLetterWords interface {
 	AuditWord(word, ip string)
 }
 
-// state is the state of the socket. The client's state is in package connection.
+// state is the state of the socket. The protocol state is tracked separately, in connection.State.
 type state int
 
 const (
@@ -88,10 +88,10 @@ type Session struct {
 	state       state
 	outstanding []group      // requests without a reply, in order
 	queue       []wire.Reply // replies and events for which the output buffer has no room yet
-	burst       int          // most replies and events in one message from the tree since queue was empty
-	unwritten   int          // credits of replies that the socket has not accepted yet
-	partial     int          // progress within queue[0], if it is encoded in chunks
-	submitted   bool         // a write has gone to the leader since outstanding was last empty
+	burst       int          // the most replies and events in one delivery from the tree since the queue was last empty
+	unwritten   int          // flow-control credits to return once the socket has accepted the replies
+	partial     int          // how much of the first queued reply has been encoded, if it is sent in chunks
+	submitted   bool         // the connection may have a write in flight at the leader
 	awaitsTurn  bool         // the actor waits for the fair scheduler's writeTurn
 	skipsDryRun bool         // the last large write succeeded, so the next is proposed without a pre-check
 	creates     bool         // the client has asked for a new session
@@ -154,12 +154,12 @@ func (s *Session) Receive(c actor.Context) {
 	case *FourLetterWord:
 		s.onWord(c, m)
 	case *responder.TreeStats:
-		if s.state == answering { // the statistics may have been requested twice
+		if s.state == answering { // ignore a duplicate response: the statistics are requested again after a leader change
 			s.answerWord(c, m)
 		}
 	case *SocketWritten:
 		if s.onDrained(c, m) {
-			do = s.conn.KeepAlive(time.Now(), do) // the client has read, which shows that it is alive
+			do = s.conn.KeepAlive(time.Now(), do) // the client is reading its replies, so it is alive
 		}
 	case *writeTurn:
 		if s.onTurn(c, m) {
@@ -168,7 +168,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *ReadFailed:
 		do = s.onBroken(m, do)
 	case *Close:
-		s.o.Role = nil // the role has stopped, too
+		s.o.Role = nil // the leader or follower actor has stopped too, so do not wait for it
 		s.stop(c, m.Reason)
 	case *PauseWrites, *LeaderLost, *LeaderFound:
 		do = s.onLeaderChange(c, do)
@@ -359,7 +359,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {
 	s.o.Role = nil
 	switch s.state {
-	case answering: // the leader or follower actor may have stopped before forwarding the query, so ask again
+	case answering: // the old leader or follower actor may have dropped the statistics query, so repeat it
 		_, lists := s.o.FourLetterWords.NeedsTreeStats(s.word.FourLetterWord)
 		s.describe(c, lists)
 		s.release()
