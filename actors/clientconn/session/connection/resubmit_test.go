@@ -22,13 +22,14 @@ func (r *harness) replies(xids ...wire.Xid) {
 	}
 }
 
-// losesLeader loses the leader with that many requests answered, and discards the effects so far.
+// losesLeader simulates a leader loss after the given number of requests were answered, and discards the effects so
+// far.
 func (r *harness) losesLeader(answered uint64) {
 	r.LeaderLost(nil)
 	r.do = r.OnAnsweredCount(answered, nil)
 }
 
-// findsLeader finds a leader, by when that many requests are answered.
+// findsLeader simulates the election of a new leader, by which time the given number of requests are answered.
 func (r *harness) findsLeader(l sessions.LeaderInfo, answered uint64) {
 	r.Helper()
 	r.SetLeader(l)
