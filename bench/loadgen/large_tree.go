@@ -21,8 +21,8 @@ const (
 	perDirectory = 1000
 )
 
-// LargeTree is a set of up to a billion znodes, numbered from 0. Unlike a Tree it is created in multis, which takes a
-// fraction of the time.
+// LargeTree is a set of up to a billion znodes, numbered from 0. It is created in multis, which is several times faster
+// than single creates.
 type LargeTree struct {
 	ValueGenerator
 	has int // number of znodes, not counting their parents

@@ -131,7 +131,7 @@ func (w *Env) without(i int) []*servers.Server { return slices.Delete(slices.Clo
 func microsEach(d time.Duration, n int) float64 { return d.Seconds() * 1e6 / float64(max(n, 1)) }
 
 // awaitIdle waits until the servers have finished their checkpoints and compactions, which would otherwise count as the
-// cost of what is measured next. It gives up after ten times Options.SettleTimeout.
+// cost of what is measured next. It gives up after ten times the timeout for stable memory.
 func (w *Env) awaitIdle(ctx context.Context, all []*servers.Server) error {
 	window := min(2*time.Second, w.Duration)
 	for deadline := time.Now().Add(10 * w.SettleTimeout); time.Now().Before(deadline); {

@@ -9,9 +9,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestSizeScenarios_RunOnRealServersAtTinySizes runs the size scenarios with real servers and tiny sizes. It checks
-// counts, and no timings.
-func TestSizeScenarios_RunOnRealServersAtTinySizes(t *testing.T) {
+// TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown runs the size scenarios with real servers and tiny sizes. It
+// checks counts, and no timings.
+func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
@@ -50,7 +50,7 @@ func TestSizeScenarios_RunOnRealServersAtTinySizes(t *testing.T) {
 	}
 }
 
-func TestSizeScenarios_AreNotRunByDefault(t *testing.T) {
+func TestSizeScenarios_LargeScaleBenchmarksAreOptIn(t *testing.T) {
 	if got := slices.Concat(Names(1), Names(3)); slices.ContainsFunc(got, isSizeScenario) {
 		t.Errorf("the default scenarios are %v, want no size scenario", got)
 	}

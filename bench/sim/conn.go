@@ -23,18 +23,18 @@ type conn struct {
 	client     *client
 	password   []byte                   // the password for a new session
 	session    wire.SessionID           // 0 until the client is attached
-	generation schema.SessionGeneration // the connection's generation; 0 until the client is attached
-	floor      schema.SessionGeneration // the highest generation that the session had when the client connected
+	generation schema.SessionGeneration // orders the connections of one session; 0 until the client is attached
+	floor      schema.SessionGeneration // the generation of the session's newest connection when the client connected
 	unread     []connection.Frame       // received requests that will be handled as one batch
 	roleID     int                      // the role (leader or follower) that handles the connection's requests
-	asks       *sessions.Clients        // the session handler of that leader or follower
-	sent       uint64                   // number of requests to the leader; for mutations
+	asks       *sessions.Clients        // the session handler of the server's current leader or follower role
+	sent       uint64                   // number of requests sent to the leader; used only by planted bugs
 	closed     bool
 	readOnly   bool // the server was in read-only mode when the client connected
-	local      bool // the session was local when it was attached
+	local      bool // the connection was attached to a local (not global) session
 
 	toServer, toClient   time.Duration // delivery time of the last message, which later ones must not overtake
-	fromTree, fromServer time.Duration // the same for messages between the server's actors
+	fromTree, fromServer time.Duration // delivery time of the last message from the tree's actor, and from the server's, which keeps them FIFO
 	slow                 time.Duration // extra latency of messages to the server
 }
 
@@ -51,8 +51,8 @@ func (c *conn) Authenticate(wire.Request) connection.AuthResult { return connect
 // clock returns the time by which connections measure idleness.
 func (c *conn) clock() time.Time { return time.Unix(0, int64(c.n.now())) }
 
-// in calls f after a delay, unless the connection is closed by then. last is the delivery time of the previous message
-// on the same path, which f must not overtake.
+// in schedules f after a delay, unless the connection is closed by then. *last is the delivery time of the previous
+// message in the same direction; f runs no earlier, which keeps the messages in FIFO order.
 func (c *conn) in(last *time.Duration, delay time.Duration, f func()) {
 	w := c.n.w
 	*last = max(*last, w.now+delay)
@@ -124,7 +124,7 @@ func (c *conn) hungUp() {
 	}
 }
 
-// do performs the effects of package connection.
+// do performs the effects that the connection's state machine has returned.
 func (c *conn) do(effects []connection.Effect) {
 	n := c.n
 	for _, f := range effects {
@@ -173,7 +173,8 @@ func (c *conn) do(effects []connection.Effect) {
 	}
 }
 
-// fromResponder delivers a message from the responder to the connection, after a simulated delay between actors.
+// fromResponder delivers a message from the tree's request processor to the connection, after a simulated delay between
+// actors.
 func (c *conn) fromResponder(m any) {
 	if m, ok := m.(*responder.Attached); ok {
 		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.n.w.readers[m.Session]

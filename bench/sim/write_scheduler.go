@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// scheduledWrites is the leader's fair.WriteScheduler in a run with Options.ScheduleWrites.
+// scheduledWrites is the leader's fair.WriteScheduler in a run that schedules writes fairly.
 type scheduledWrites struct {
 	*fair.WriteScheduler[forwarded]
 	term    int  // the leadership (node.roleID) for which the scheduler was created

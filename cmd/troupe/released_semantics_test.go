@@ -47,7 +47,7 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 		}
 	}
 	seeds := uint64(8)
-	if servertest.TestsAllReleases() {
+	if servertest.LongEnabled() {
 		seeds = 20
 	}
 	for seed := range seeds {

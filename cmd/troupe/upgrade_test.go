@@ -177,7 +177,7 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 	t.Parallel()
 	for _, observers := range []int{0, 1} {
-		if observers > 0 && !servertest.TestsAllReleases() {
+		if observers > 0 && !servertest.LongEnabled() {
 			break
 		}
 		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			n := 3 + observers
 			u.run(first, u.new, killed) // so that a server with the released binary leads
 			u.run((first+1)%n, u.new, stopped)
-			if servertest.TestsAllReleases() {
+			if servertest.LongEnabled() {
 				u.run(first, u.old, emptied) // roll back and forward with an empty disk, so that snapshots are sent between releases in both directions
 				u.run(first, u.new, emptied)
 			}

@@ -33,6 +33,33 @@ func Until(t testing.TB, what string, holds func() bool) {
 	}
 }
 
+// Within polls a condition until it holds, for at most the given time. It polls less often than Until, so it suits
+// conditions that query another process.
+func Within(t testing.TB, timeout time.Duration, what string, holds func() bool) {
+	t.Helper()
+	for end := time.Now().Add(timeout); !holds(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out after %v waiting until %s", timeout, what)
+		}
+	}
+}
+
+// Retry repeats an operation until it returns nil. After Timeout it returns the last error, and leaves it to the caller
+// whether the test fails. The operation's context ends at that timeout.
+func Retry(t testing.TB, try func(context.Context) error) error {
+	for ctx := WithTimeout(t, Timeout); ; {
+		err := try(ctx)
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+}
+
 // Clock returns a stopwatch that excludes the time during which this process was stalled. It is for tests of timeouts.
 func Clock(t testing.TB) (passed func() time.Duration) {
 	const step = 10 * time.Millisecond

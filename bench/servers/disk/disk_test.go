@@ -89,15 +89,15 @@ func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
 	}
 }
 
-func TestPowerLoss_SparesExemptDirectories(t *testing.T) {
+func TestPowerLoss_KeepsUnsyncedFilesInExemptDirectories(t *testing.T) {
 	r := record(t, "mkdir a b; sync .; printf 1 >a/f; printf 2 >b/f")
 	if got := contents(r.ImageAfterPowerLoss(len(r.Steps), LoseAll, "b")); got != "a= b= b/f=2 old=was" {
 		t.Errorf("files after the power loss = %q, want only b/f to keep its data", got)
 	}
 }
 
-// TestPowerLoss_TearsWritesAtSectors appends to a file so that it has three sectors. Each seed keeps the synced bytes, and each
-// sector is written or not; some seeds leave a short file, and some a hole.
+// TestPowerLoss_TearsWritesAtSectors appends to a file so that it has three sectors. Each seed keeps the synced bytes,
+// and each sector is written or not; some seeds leave a short file, and some a hole.
 func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 	r := record(t, "printf %01533d 0 >>old")
 	whole, seen := r.ImageAfterPowerLoss(len(r.Steps), LoseNothing)["old"].Data, map[string]bool{}
@@ -146,8 +146,8 @@ func TestUnmount_FailsProcessesThatStillUseTheDisk(t *testing.T) {
 	}
 }
 
-// TestEnter_ChildDoesNotInheritFUSEDevice: a child that had the device open would keep the mount alive after this
-// process has ended.
-func TestEnter_ChildDoesNotInheritFUSEDevice(t *testing.T) {
+// TestEnter_ChildProcessDoesNotInheritFUSEDescriptor: a child that had the device open would keep the mount alive after
+// this process has ended.
+func TestEnter_ChildProcessDoesNotInheritFUSEDescriptor(t *testing.T) {
 	record(t, "ls -l /proc/$$/fd >list; test -s list; if grep /dev/fuse list; then exit 1; fi")
 }

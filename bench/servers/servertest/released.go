@@ -4,14 +4,10 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 )
-
-// TestsAllReleases reports whether compatibility tests cover every earlier release and variant.
-func TestsAllReleases() bool { return os.Getenv("TROUPE_LONG") != "" }
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
 // shallow clone, the test is skipped, or fails if TROUPE_LONG is set.
@@ -19,7 +15,7 @@ func ReleasedSource(t testing.TB, commit string) string {
 	t.Helper()
 	missing := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run()
 	switch {
-	case missing != nil && !TestsAllReleases():
+	case missing != nil && !LongEnabled():
 		t.Skipf("commit %s is not in this clone's history: %v", commit, missing)
 	case missing != nil:
 		t.Fatalf("commit %s is not in this clone's history: %v", commit, missing)

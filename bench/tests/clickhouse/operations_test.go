@@ -127,7 +127,7 @@ func TestMetrics_CountFailedSnapshots(t *testing.T) {
 	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
 }
 
-func TestRunbook_EnsembleGrowsIfNewServersConfigsListEachOther(t *testing.T) {
+func TestRunbook_AddsServersWhoseConfigsAlreadyListEachOther(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(3)
 	require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -237,7 +238,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 	}
 	for s, p := range predicted {
 		if p.Outcome == "repair" || p.Damage != "" && victim != "two servers" { // the scrub finds damage in data that startup does not read
-			c.until("the server has repaired itself", func() bool { return c.repairs(s) > 0 || !s.Running() })
+			wait.Within(c.T, timeout, "the server has repaired itself", func() bool { return c.repairs(s) > 0 || !s.Running() })
 		}
 	}
 	c.wantAllWrites(order...)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
@@ -65,15 +66,6 @@ func (c *cluster) adopt(s *servers.Server) {
 			c.Error(err)
 		}
 	})
-}
-
-func (c *cluster) until(what string, done func() bool) {
-	c.Helper()
-	for pause := 20 * time.Millisecond; !done(); pause = min(2*pause, 500*time.Millisecond) {
-		if servers.Sleep(c.ctx, pause) != nil {
-			c.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 // start starts the server processes without waiting for them to serve.
@@ -227,7 +219,8 @@ func (c *cluster) logOf(s *servers.Server) string {
 // awaitStatus waits until the output of 'troupe status' contains a text.
 func (c *cluster) awaitStatus(s *servers.Server, text string) {
 	c.Helper()
-	c.until("the status says "+text, func() bool {
+	wait.Within(c.T, timeout, "the status says "+text, func() bool {
+		time.Sleep(200 * time.Millisecond)        // poll slowly, because each attempt starts a process
 		out, _ := c.troupe("status", configOf(s)) // the command fails while the server is not serving
 		if !s.Running() {
 			c.Fatalf("%s has exited, want it to say %q", s.Dir, text)

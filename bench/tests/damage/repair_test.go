@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -46,7 +47,7 @@ func TestRepair_GivesUpAfterThreeAttemptsAndKeepsLatestQuarantine(t *testing.T) 
 		if round < 3 {
 			c.start(s)
 			c.wantAllWrites(s)
-			c.until("the metric counts the repair", func() bool { return c.metric(s, "disk_repairs_count") == string(rune('1'+round)) })
+			wait.Within(c.T, timeout, "the metric counts the repair", func() bool { return c.metric(s, "disk_repairs_count") == string(rune('1'+round)) })
 		}
 	}
 	c.wantRefusal(s, "failing hardware")
@@ -99,7 +100,7 @@ func TestScrub_CorruptLeaderServesUntilOthersCanFormAQuorum(t *testing.T) {
 	c := newCluster(t, 3, "scrub.interval=50")
 	c.write(c.servers[0], 20)
 	var leader []int
-	c.until("there is a leader", func() bool { leader = servers.ServersInMode(c.ctx, c.servers, "leader"); return len(leader) == 1 })
+	wait.Within(c.T, timeout, "there is a leader", func() bool { leader = servers.ServersInMode(c.ctx, c.servers, "leader"); return len(leader) == 1 })
 	s, away := c.servers[leader[0]], c.servers[(leader[0]+1)%3]
 	c.stop(false, away)
 	path, _ := c.newest(s, files[0])
@@ -110,12 +111,12 @@ func TestScrub_CorruptLeaderServesUntilOthersCanFormAQuorum(t *testing.T) {
 	require.NoError(c.T, f.Close())
 	c.awaitStatus(s, "the scrub has found")
 	c.write(s, 20)
-	c.until("the metric shows the damage", func() bool { return c.metric(s, "disk_damaged") == "1" })
+	wait.Within(c.T, timeout, "the metric shows the damage", func() bool { return c.metric(s, "disk_damaged") == "1" })
 	if n := c.repairs(s); n > 0 {
 		t.Fatalf("repairs = %d, want none while the quorum needs the server", n)
 	}
 	c.start(away)
-	c.until("the server has repaired itself", func() bool { return c.repairs(s) == 1 && c.metric(s, "disk_damaged") == "0" })
+	wait.Within(c.T, timeout, "the server has repaired itself", func() bool { return c.repairs(s) == 1 && c.metric(s, "disk_damaged") == "0" })
 	c.wantAllWrites(c.servers...)
 }
 

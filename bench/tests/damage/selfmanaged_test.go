@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -55,7 +56,7 @@ func TestRepair_SelfManagedMemberRejoins(t *testing.T) {
 			}
 			c.start(s)
 			c.wantAllWrites(c.servers...)
-			c.until("the server votes again", func() bool { mode, _ := s.Mode(c.ctx); return mode == "follower" || mode == "leader" })
+			wait.Within(c.T, timeout, "the server votes again", func() bool { mode, _ := s.Mode(c.ctx); return mode == "follower" || mode == "leader" })
 			if n := c.repairs(s); n != 1 {
 				t.Errorf("repairs = %d, want 1", n)
 			}

@@ -71,12 +71,14 @@ func disconnectsOnly(host, script string) string {
 // finishLoad ends a script that began with startUnderLoad.
 const finishLoad = "load check\nload stop\nload verify\n"
 
-// wrapper returns a program that runs another one with some arguments before its own.
+// wrapper returns a shell script that runs the given program with some fixed arguments, followed by the script's own
+// arguments.
 func wrapper(path string, args ...string) string {
 	return fmt.Sprintf("#!/bin/sh\nexec '%s' %s \"$@\"\n", path, strings.Join(args, " "))
 }
 
-// carryOutOnEnsemble is carryOut with the programs that scripts for three machines need, and more.
+// carryOutOnEnsemble runs a script in the sandbox, like carryOut. It also installs the helper programs that simulate
+// three machines, and the given extra programs.
 func carryOutOnEnsemble(t *testing.T, script string, more map[string]string) string {
 	t.Helper()
 	self, err := os.Executable()

@@ -8,7 +8,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// previousRelease returns the program troupe-previous.
+// previousRelease returns the previous release's binary, to be installed in the sandbox as troupe-previous.
 func previousRelease(t *testing.T) map[string]string {
 	t.Helper()
 	servertest.SkipUnlessLong(t)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/disk"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -154,7 +155,7 @@ func (s *site) members(list string) []int {
 // change retries a reconfig until it is acknowledged, or a server shows the new membership.
 func (s *site) change(req *wire.Reconfig, want []int) {
 	s.Helper()
-	require.NoError(s.T, s.until(func(ctx context.Context) error {
+	require.NoError(s.T, wait.Retry(s.T, func(ctx context.Context) error {
 		conn, err := client.Dial(ctx, client.Options{Servers: []string{s.addr(want[0])}, SessionTimeout: waitTimeout})
 		if err != nil {
 			return err

@@ -23,10 +23,7 @@ import (
 	"troupe/wire/client"
 )
 
-const (
-	waitTimeout = time.Minute // limit for every wait
-	interval    = 5 * time.Millisecond
-)
+const waitTimeout = time.Minute // timeout of every wait
 
 func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 
@@ -74,16 +71,6 @@ func newSite(t *testing.T, size int, config ...string) *site {
 		servers.ReleasePorts(ports...)
 	})
 	return s
-}
-
-// until retries the callback until it succeeds or the wait times out.
-func (s *site) until(try func(context.Context) error) error {
-	for ctx := wait.WithTimeout(s.T, waitTimeout); ; {
-		err := try(ctx)
-		if err == nil || servers.Sleep(ctx, interval) != nil {
-			return err
-		}
-	}
 }
 
 func (s *site) all() (all []int) {
@@ -188,10 +175,10 @@ func (s *site) halt() {
 
 // leader waits until a server leads.
 func (s *site) leader() (leader int, err error) {
-	err = s.until(func(ctx context.Context) error {
+	err = wait.Retry(s.T, func(ctx context.Context) error {
 		leading := servers.ServersInMode(ctx, s.running, "leader")
 		if len(leading) != 1 {
-			return fmt.Errorf("%d servers lead", len(leading))
+			return fmt.Errorf("%d leaders, want 1", len(leading))
 		}
 		leader = leading[0]
 		return nil
@@ -251,7 +238,7 @@ func (s *site) told(at time.Time) map[string]clients.RequestLog {
 // tree reads a server's tree in a new session, which also shows that the server accepts writes. It retries after a
 // connection loss, since the servers may still be electing a leader.
 func (s *site) tree(i int) (tree clients.Tree, err error) {
-	err = s.until(func(ctx context.Context) error {
+	err = wait.Retry(s.T, func(ctx context.Context) error {
 		conn, err := client.Dial(ctx, client.Options{Servers: []string{s.addr(i)}, SessionTimeout: waitTimeout})
 		if err != nil {
 			return err
@@ -278,7 +265,7 @@ func (s *site) have(accounts map[string]clients.RequestLog, which ...int) error 
 		complaints = append(complaints, checks.CompareTrees(first, other)...)
 	}
 	if len(complaints) > 0 {
-		return fmt.Errorf("%d complaints, the first: %s", len(complaints), complaints[0])
+		return fmt.Errorf("%d violations, the first: %s", len(complaints), complaints[0])
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/disk"
 	"troupe/bench/servers/servertest"
 )
@@ -165,7 +166,7 @@ func (s *site) steps() int { return len(s.disk.Steps()) }
 func (s *site) happens(from int, pattern string) {
 	s.Helper()
 	want := regexp.MustCompile(pattern)
-	require.NoError(s.T, s.until(func(context.Context) error {
+	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {
 		for _, step := range s.disk.Steps()[from:] {
 			if from++; want.MatchString(step.String()) {
 				return nil

@@ -46,7 +46,7 @@ func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	s.more(20)
 	require.NoError(s.T, s.load.Stop())
 	leading := s.steps()
-	require.NoError(s.T, s.until(func(context.Context) error {
+	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {
 		if leader, err := s.leader(); err != nil || leader == slow {
 			return fmt.Errorf("leader = server.%d (%v), want another", leader+1, err)
 		}

@@ -37,9 +37,9 @@ func (s *site) inherit() {
 	s.kill(0)
 }
 
-// TestTakeover_FromFilesSurvivesPowerLoss: power is lost while a server imports Apache ZooKeeper's files, and serves
-// that ZooKeeper's clients.
-func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
+// TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss: power is lost while a server imports Apache ZooKeeper's files,
+// and serves that ZooKeeper's clients.
+func TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.inherit()
 	s.mount()
@@ -48,9 +48,9 @@ func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
 	s.try(trial{few: 2, judge: s.recovers})
 }
 
-// TestTakeover_FromOneServersFilesSurvivesPowerLoss: one of three servers starts on Apache ZooKeeper's files, and the
-// others receive its state.
-func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
+// TestTakeover_ImportOnOneOfThreeServersSurvivesPowerLoss: one of three servers starts on Apache ZooKeeper's files, and
+// the others receive its state.
+func TestTakeover_ImportOnOneOfThreeServersSurvivesPowerLoss(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3)
 	s.inherit()
@@ -92,10 +92,10 @@ func (o *old) run() *subprocess.Child {
 	return child
 }
 
-// TestTakeover_OfRunningEnsembleSurvivesPowerLoss: three servers follow an Apache ZooKeeper, and take over by a
+// TestTakeover_LiveMigrationSurvivesPowerLoss: three servers follow an Apache ZooKeeper, and take over by a
 // reconfig. At the power loss, the Apache server is killed but loses no data. After the restart, the server that ran
 // the takeover reports its outcome, and a takeover that changed nothing can be repeated.
-func TestTakeover_OfRunningEnsembleSurvivesPowerLoss(t *testing.T) {
+func TestTakeover_LiveMigrationSurvivesPowerLoss(t *testing.T) {
 	long(t)
 	s := newSite(t, 3)
 	o := newOld(s)
@@ -145,7 +145,7 @@ func (o *old) interrupted() error {
 	if err := o.launch(0, 1, 2); err != nil {
 		return err
 	}
-	if err := o.until(func(ctx context.Context) (err error) {
+	if err := wait.Retry(o.T, func(ctx context.Context) (err error) {
 		if apache.Running() {
 			_, err = o.running[0].Mode(ctx)
 		}
@@ -172,7 +172,7 @@ func (o *old) interrupted() error {
 	if len(servers.ServersInMode(wait.WithTimeout(o.T, waitTimeout), o.running, "leader")) > 0 {
 		return errors.Join(errors.New("a new server leads"), result)
 	}
-	return o.until(func(context.Context) error {
+	return wait.Retry(o.T, func(context.Context) error {
 		_, err := o.troupe("takeover", o.zooCfg(0), "--reconfigure")
 		return err
 	})
@@ -203,7 +203,7 @@ func (o *old) trust() error {
 
 // result waits until the takeover has ended, and returns an error unless it has succeeded.
 func (o *old) result() (result error) {
-	late := o.until(func(context.Context) error {
+	late := wait.Retry(o.T, func(context.Context) error {
 		if _, result = o.troupe("takeover", o.zooCfg(0), "--result"); result != nil && strings.Contains(result.Error(), "still at work") {
 			return result
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -68,9 +69,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 		}
 		e.inAnyOrder(0, 1, 2)
 		e.up()
-		if tree := e.agree(); tree[mark].Data != mark {
-			t.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-		}
+		e.wantMarkKept()
 	}
 }
 
@@ -108,7 +107,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 		return lines
 	}})
 	_, port, _ := strings.Cut(e.Addr(0), ":")
-	alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.put(0, mark)
 	e.begin(1, 2)
@@ -116,7 +115,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	e.says(1, "server 1 may have data, but runs standalone")
 
 	// The standalone server stays down until the others have bootstrapped without it.
-	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 	e.kill(1, 2)
 	limit = hasty
 	e.up(1, 2)
@@ -132,14 +131,12 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	trusting, limit = true, waiting
 	e.inAnyOrder(0, 1, 2)
 	e.up()
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 
 	// One server loses its disk, and the stored membership with it.
 	e.stop(0)
 	e.wipe(0)
-	alone, err = servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err = servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
 		e.says(i, "server 1 runs standalone")
@@ -173,7 +170,7 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
-	e.until("server 1 repeats its warning after a restart", waitTimeout, func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
+	wait.Within(e.T, waitTimeout, "server 1 repeats its warning after a restart", func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
 	e.begin(2)
 	for i := range 3 {
 		e.says(i, clusterIDMismatch)
@@ -186,9 +183,7 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	e.wipe(0, 1) // follow the advice, but delete the data instead of moving them
 	trusting, limit = true, waiting
 	e.up(0, 1, 2)
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 }
 
 // TestBootstrap_NewMajorityFormsNoSecondEnsemble: so many servers are added to zoo.cfg that the new servers are a

@@ -3,6 +3,7 @@ package quorum
 import (
 	"regexp"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/wire/client"
@@ -29,7 +30,7 @@ func (e *ensemble) agree(servers ...int) clients.Tree {
 	trees := make([]clients.Tree, len(servers))
 	for k, i := range servers {
 		e.use(i, func(conn *client.Conn) (err error) {
-			trees[k], err = clients.ReadTree(e.within(waitTimeout), conn, "/")
+			trees[k], err = clients.ReadTree(wait.WithTimeout(e.T, waitTimeout), conn, "/")
 			return err
 		})
 	}
@@ -38,7 +39,7 @@ func (e *ensemble) agree(servers ...int) clients.Tree {
 			e.Errorf("server.%d and server.%d: %s", servers[0]+1, servers[k]+1, c)
 		}
 	}
-	e.until("all servers are at one zxid", waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, "all servers are at one zxid", func() bool {
 		for _, i := range servers {
 			if z := e.zxid(i); z == "" || z != e.zxid(servers[0]) {
 				return false

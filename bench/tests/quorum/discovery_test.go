@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -81,7 +82,7 @@ func (m *managed) lists(server int, addresses ...string) {
 		pattern += fmt.Sprintf(`server\.%d=%s:.*\n`, i+1, regexp.QuoteMeta(address))
 	}
 	want := regexp.MustCompile(pattern + "[^s]")
-	m.until(fmt.Sprintf("the membership is %q", addresses), waitTimeout, func() bool { return want.MatchString(m.list(server)) })
+	wait.Within(m.T, waitTimeout, fmt.Sprintf("the membership is %q", addresses), func() bool { return want.MatchString(m.list(server)) })
 }
 
 // holds fails the test unless all servers have the same tree, with the expected paths present or absent.

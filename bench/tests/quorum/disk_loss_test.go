@@ -15,6 +15,14 @@ import (
 // mark is the path of a znode that must survive the test.
 const mark = "/mark"
 
+// wantMarkKept fails the test unless the given servers (all by default) have equal trees with the znode at mark.
+func (e *ensemble) wantMarkKept(servers ...int) {
+	e.Helper()
+	if tree := e.agree(servers...); tree[mark].Data != mark {
+		e.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
+	}
+}
+
 // put creates a znode through a server.
 func (e *ensemble) put(server int, path string) {
 	e.Helper()
@@ -55,9 +63,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	e.says(2, "too few of the reachable voters have their data")
 	e.up(0)
 	e.up()
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 }
 
 // TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum: two wiped servers and a stale one form no quorum. Nor do two
@@ -78,9 +84,7 @@ func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	})
 	e.says(3, "too few of the reachable voters have their data")
 	e.up()
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 }
 
 // TestWipe_TwoWipedOfFiveServersRejoinWhileOthersServe: both wiped servers rejoin.
@@ -108,9 +112,7 @@ func TestFirstStart_MajorityBootstraps(t *testing.T) {
 	e.up(0, 1)
 	e.put(0, mark)
 	e.up(2)
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 }
 
 // TestBootstrap_MinorityIsUnavailable: a single server of three is unavailable, and logs why.
@@ -140,9 +142,7 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 	e.never("the server with foreign data serves", time.Second, func() bool { return e.serves(2) })
 	e.says(2, "ensemble")
 	e.says(0, "cluster id mismatch")
-	if tree := e.agree(0, 1); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept(0, 1)
 }
 
 // TestLaggingFollower_GetsSnapshot: a follower that lags by more than the leader's retained log gets a snapshot.

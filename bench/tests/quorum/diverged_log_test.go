@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire"
@@ -24,10 +25,10 @@ func (e *ensemble) puts(server int, path string, n int) {
 	e.put(server, path)
 	conn := e.session(server, waitTimeout)
 	for i := range n {
-		_, err := conn.Create(e.within(waitTimeout), fmt.Sprintf("%s/%d", path, i), nil, wire.OpenACL, wire.ModePersistent)
+		_, err := conn.Create(wait.WithTimeout(e.T, waitTimeout), fmt.Sprintf("%s/%d", path, i), nil, wire.OpenACL, wire.ModePersistent)
 		require.NoError(e.T, err)
 	}
-	require.NoError(e.T, conn.Close(e.within(waitTimeout)))
+	require.NoError(e.T, conn.Close(wait.WithTimeout(e.T, waitTimeout)))
 }
 
 // aside returns the directories to which a server has moved replaced data.
@@ -62,11 +63,11 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return []string{"trustEmptyServers=true"} }})
 	for i, path := range []string{"/first", "/second"} {
 		_, port, _ := strings.Cut(e.Addr(i), ":")
-		alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
+		alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
 		require.NoError(e.T, err)
 		t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 		e.puts(i, path, 50-48*i)
-		require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
+		require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 	}
 	e.up(0, 2)
 	e.begin(1)

@@ -13,6 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire/client"
@@ -132,7 +133,7 @@ func (e *ensemble) list(server int) string {
 	e.Helper()
 	var data []byte
 	e.use(server, func(conn *client.Conn) (err error) {
-		data, _, err = conn.Get(e.within(waitTimeout), "/zookeeper/config", false)
+		data, _, err = conn.Get(wait.WithTimeout(e.T, waitTimeout), "/zookeeper/config", false)
 		return err
 	})
 	return string(data)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -47,7 +48,7 @@ func TestHandover_FromThePreviousReleaseKeepsUpgradedWriters(t *testing.T) {
 	leader := e.leader()
 	for _, i := range e.others(leader) {
 		e.Servers[i].SetBinary(binary(t))
-		if err := e.Servers[i].Restart(e.within(waitTimeout)); err != nil {
+		if err := e.Servers[i].Restart(wait.WithTimeout(e.T, waitTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		e.up(i)
@@ -67,15 +68,15 @@ func (e *ensemble) demoteLeader(leader int) (remaining []int) {
 	members, _, _ := strings.Cut(strings.ReplaceAll(e.list(leader), ":observer", ":participant"), "\nversion=")
 	members = regexp.MustCompile(fmt.Sprintf(`(server\.%d=.*):participant`, leader+1)).ReplaceAllString(members, "$1:observer")
 	e.use(leader, func(conn *client.Conn) error {
-		_, _, err := conn.Reconfig(e.within(waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
+		_, _, err := conn.Reconfig(wait.WithTimeout(e.T, waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
 		return err
 	})
-	e.until("the leader is an observer", waitTimeout, func() bool { return e.mode(leader) == "observer" })
+	wait.Within(e.T, waitTimeout, "the leader is an observer", func() bool { return e.mode(leader) == "observer" })
 	return e.others()
 }
 
-// handOver calls change while clients write on all servers, and checks the clients of the servers that it returns. On a
-// stalled machine the leader may give up waiting for a server. It logs that, and the attempt is repeated.
+// handOver runs a leader change while clients write on all servers, and checks the clients of the servers that the
+// callback returns. On a stalled machine the leader may time out waiting for a server; the attempt is then repeated.
 func (e *ensemble) handOver(name string, change func(leader int) (remaining []int)) {
 	e.Helper()
 	timeouts := func() (n int) {
@@ -84,7 +85,7 @@ func (e *ensemble) handOver(name string, change func(leader int) (remaining []in
 		}
 		return n
 	}
-	e.until(name+" without a timeout", 3*waitTimeout, func() bool {
+	wait.Within(e.T, 3*waitTimeout, name+" without a timeout", func() bool {
 		e.up()
 		before := timeouts()
 		failures := e.failuresDuring(change)
@@ -130,8 +131,8 @@ func (e *ensemble) failuresDuring(change func(leader int) (remaining []int)) (fa
 		for _, server := range servers {
 			for i := range writers[server] {
 				w := &writers[server][i]
-				want := w.writes.Load() + 2 // the first may have been answered already
-				e.until("a writer makes progress", waitTimeout, func() bool { return w.writes.Load() >= want || w.err.Load() != nil })
+				want := w.writes.Load() + 2 // wait for two writes, since the first may have been answered before this point
+				wait.Within(e.T, waitTimeout, "a writer makes progress", func() bool { return w.writes.Load() >= want || w.err.Load() != nil })
 				if err := w.err.Load(); err != nil {
 					failures = append(failures, fmt.Sprintf("server.%d: %v", server+1, *err))
 				}

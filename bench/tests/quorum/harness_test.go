@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -116,22 +117,15 @@ func start(t *testing.T, spec mesh.Spec) *ensemble {
 	return e
 }
 
-// within returns a context with a timeout.
-func (e *ensemble) within(d time.Duration) context.Context {
-	ctx, cancel := context.WithTimeout(e.ctx, d)
-	e.Cleanup(cancel)
-	return ctx
-}
-
 // up starts servers, all if none is named, and waits until each serves.
 func (e *ensemble) up(which ...int) {
 	e.Helper()
-	require.NoError(e.T, e.Start(e.within(waitTimeout), which...))
+	require.NoError(e.T, e.Start(wait.WithTimeout(e.T, waitTimeout), which...))
 	if len(which) == 0 {
 		which = e.others()
 	}
 	for _, i := range which { // a server that was already running may not be serving yet
-		require.NoError(e.T, e.Servers[i].WaitServing(e.within(waitTimeout)))
+		require.NoError(e.T, e.Servers[i].WaitServing(wait.WithTimeout(e.T, waitTimeout)))
 	}
 }
 
@@ -147,7 +141,7 @@ func (e *ensemble) kill(which ...int) {
 func (e *ensemble) stop(which ...int) {
 	e.Helper()
 	for _, i := range which {
-		if err := e.Servers[i].Stop(e.within(waitTimeout)); err != nil {
+		if err := e.Servers[i].Stop(wait.WithTimeout(e.T, waitTimeout)); err != nil {
 			e.Fatal(err)
 		}
 	}
@@ -173,7 +167,7 @@ func (e *ensemble) wipe(which ...int) {
 
 func (e *ensemble) leader() int {
 	e.Helper()
-	leader, err := e.Leader(e.within(waitTimeout))
+	leader, err := e.Leader(wait.WithTimeout(e.T, waitTimeout))
 	if err != nil {
 		e.Fatal(err)
 	}
@@ -189,16 +183,6 @@ func (e *ensemble) others(than ...int) []int {
 		}
 	}
 	return list
-}
-
-// until waits for a condition.
-func (e *ensemble) until(what string, d time.Duration, holds func() bool) {
-	e.Helper()
-	for deadline := time.Now().Add(d); !holds(); time.Sleep(interval) {
-		if time.Now().After(deadline) {
-			e.Fatalf("after %v still not: %s", d, what)
-		}
-	}
 }
 
 // never fails the test if a condition becomes true within d.
@@ -235,7 +219,7 @@ func (e *ensemble) log(i int) string {
 func (e *ensemble) says(i int, pattern string) {
 	e.Helper()
 	want := regexp.MustCompile(pattern)
-	e.until(fmt.Sprintf("server.%d says %q", i+1, pattern), waitTimeout, func() bool { return want.MatchString(e.log(i)) })
+	wait.Within(e.T, waitTimeout, fmt.Sprintf("server.%d says %q", i+1, pattern), func() bool { return want.MatchString(e.log(i)) })
 }
 
 // elections counts how often a server has started serving under a new leader.
@@ -247,7 +231,7 @@ func (e *ensemble) elections(i int) int {
 // it went down. The server usually follows, but may have won another election.
 func (e *ensemble) rejoins(i, elections int) {
 	e.Helper()
-	e.until(fmt.Sprintf("server.%d is back", i+1), waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, fmt.Sprintf("server.%d is back", i+1), func() bool {
 		mode := e.mode(i)
 		return mode == "follower" || mode == "leader" && e.elections(i) > elections
 	})
@@ -256,7 +240,7 @@ func (e *ensemble) rejoins(i, elections int) {
 // session opens a session on one server, which may be without a leader at first.
 func (e *ensemble) session(server int, timeout time.Duration) (conn *client.Conn) {
 	e.Helper()
-	e.until("a session begins", waitTimeout, func() (begun bool) {
+	wait.Within(e.T, waitTimeout, "a session begins", func() (begun bool) {
 		var err error
 		conn, err = e.dial(server, client.Options{SessionTimeout: timeout})
 		return err == nil
@@ -272,7 +256,7 @@ func lost(err error) bool {
 // persist retries an operation while it fails with a connection loss.
 func (e *ensemble) persist(do func() error) {
 	e.Helper()
-	e.until("the operation completes without a connection loss", waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, "the operation completes without a connection loss", func() bool {
 		err := do()
 		if !lost(err) {
 			require.NoError(e.T, err)
@@ -289,7 +273,7 @@ func (e *ensemble) use(server int, do func(*client.Conn) error) {
 		if err := do(conn); err != nil {
 			return err
 		}
-		return conn.Close(e.within(waitTimeout))
+		return conn.Close(wait.WithTimeout(e.T, waitTimeout))
 	})
 }
 
@@ -298,7 +282,7 @@ func (e *ensemble) use(server int, do func(*client.Conn) error) {
 func (e *ensemble) creating(path string, mode wire.CreateMode) func(client.API) error {
 	tries := 0
 	return func(c client.API) error {
-		_, err := c.Create(e.within(waitTimeout), path, []byte(path), wire.OpenACL, mode)
+		_, err := c.Create(wait.WithTimeout(e.T, waitTimeout), path, []byte(path), wire.OpenACL, mode)
 		if tries++; tries > 1 && errors.Is(err, wire.NodeExists) {
 			return nil
 		}
@@ -310,7 +294,7 @@ func (e *ensemble) creating(path string, mode wire.CreateMode) func(client.API) 
 func (e *ensemble) dial(server int, o client.Options) (*client.Conn, error) {
 	o.Servers = []string{e.Addr(server)}
 	o.SessionTimeout, o.ConnectTimeout = cmp.Or(o.SessionTimeout, waitTimeout), waitTimeout/2
-	conn, err := client.Dial(e.within(waitTimeout), o)
+	conn, err := client.Dial(wait.WithTimeout(e.T, waitTimeout), o)
 	if err != nil {
 		return nil, err
 	}
@@ -322,7 +306,7 @@ func (e *ensemble) dial(server int, o client.Options) (*client.Conn, error) {
 // it expired.
 func (e *ensemble) resume(conn *client.Conn, server int) (resumed *client.Conn, err error) {
 	e.Helper()
-	e.until("a server answers the session resumption", waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, "a server answers the session resumption", func() bool {
 		resumed, err = e.dial(server, client.Options{Session: conn.SessionID(), Password: conn.Password(),
 			LastZxidSeen: conn.LastZxid(), SessionTimeout: conn.SessionTimeout()})
 		return err == nil || errors.Is(err, client.ErrSessionExpired)
@@ -333,7 +317,7 @@ func (e *ensemble) resume(conn *client.Conn, server int) (resumed *client.Conn, 
 // writable waits until a write over one server succeeds.
 func (e *ensemble) writable(server int) {
 	e.Helper()
-	e.until("a write succeeds", waitTimeout, func() bool { return e.write(server, waitTimeout/4) == nil })
+	wait.Within(e.T, waitTimeout, "a write succeeds", func() bool { return e.write(server, waitTimeout/4) == nil })
 }
 
 // write makes one write over one server, in a session of its own.
@@ -405,7 +389,7 @@ func inParallel(n int, do func(i int) error) error {
 // begin starts servers without waiting for them to serve.
 func (e *ensemble) begin(which ...int) {
 	e.Helper()
-	require.NoError(e.T, e.StartWithoutWaitingForQuorum(e.within(waitTimeout), which...))
+	require.NoError(e.T, e.StartWithoutWaitingForQuorum(wait.WithTimeout(e.T, waitTimeout), which...))
 }
 
 // exchange replaces a server's data with the data in another server's directory.

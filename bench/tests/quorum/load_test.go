@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 )
@@ -26,7 +27,7 @@ func (e *ensemble) load(writers, bytes int) *load {
 	var l *clients.Load
 	e.persist(func() (err error) {
 		o.Root = fmt.Sprintf("/load%d-", time.Now().UnixNano())
-		l, err = clients.Start(e.within(waitTimeout), o)
+		l, err = clients.Start(wait.WithTimeout(e.T, waitTimeout), o)
 		return err
 	})
 	e.Cleanup(l.Abandon)
@@ -41,7 +42,7 @@ func (l *load) more(n int64) {
 
 func (l *load) moreWithin(n int64, d time.Duration) {
 	l.e.Helper()
-	require.NoError(l.e.T, l.AwaitWrites(l.e.within(d), n))
+	require.NoError(l.e.T, l.AwaitWrites(wait.WithTimeout(l.e.T, d), n))
 }
 
 // end stops the writers.

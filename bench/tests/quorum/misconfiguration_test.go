@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
@@ -30,7 +31,7 @@ func TestMyID_InvalidFileFailsStartup(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := plan(t, mesh.Spec{})
 			require.NoError(e.T, c.write(filepath.Join(e.Dir(0), "data", "myid")))
-			err := e.Start(e.within(waitTimeout), 0)
+			err := e.Start(wait.WithTimeout(e.T, waitTimeout), 0)
 			if err == nil {
 				t.Fatal("the server started with an invalid myid, want an error")
 			}
@@ -51,7 +52,7 @@ func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
 	lines := e.quorumLines(follower)
 	double := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return lines }})
 	double.exchangeID(0, follower)
-	e.until("the follower logs its first election", waitTimeout, func() bool { return e.elections(follower) > 0 })
+	wait.Within(e.T, waitTimeout, "the follower logs its first election", func() bool { return e.elections(follower) > 0 })
 	was := e.elections(follower)
 	double.begin(0)
 	e.says(e.leader(), "is in use by another live server")
@@ -104,9 +105,7 @@ func TestMembership_ServerListingOneExtraVoterWarnsAndServes(t *testing.T) {
 	e.says(2, "membership differs from this server's")
 	e.says(0, "membership differs from this server's")
 	e.put(2, mark)
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	e.wantMarkKept()
 }
 
 // TestMembership_ServerListingTwoExtraVotersIsRejected: a server whose membership has two more voters is rejected, with
@@ -247,7 +246,7 @@ func TestObserver_ServesButDoesNotVote(t *testing.T) {
 	leader := e.leader()
 	down := e.others(leader, observer)
 	e.kill(down...)
-	e.until("nobody serves without a quorum of voters", waitTimeout, func() bool { return !e.serves(leader) && !e.serves(observer) })
+	wait.Within(e.T, waitTimeout, "nobody serves without a quorum of voters", func() bool { return !e.serves(leader) && !e.serves(observer) })
 	e.never("a leader and an observer make a quorum", time.Second, func() bool { return e.write(observer, 300*time.Millisecond) == nil })
 	e.up(down[0])
 	e.writable(observer)

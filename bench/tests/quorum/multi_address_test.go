@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -37,7 +38,7 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 	want := line.ReplaceAllString(servers, "$1="+unused(t)+"$2:observer") // an unused address becomes the new first address
 	var list []byte
 	e.use(e.leader(), func(conn *client.Conn) (err error) {
-		list, _, err = conn.Reconfig(e.within(waitTimeout), &wire.Reconfig{NewMembers: want, ConfigID: -1})
+		list, _, err = conn.Reconfig(wait.WithTimeout(e.T, waitTimeout), &wire.Reconfig{NewMembers: want, ConfigID: -1})
 		return err
 	})
 	if want == servers || !strings.HasPrefix(string(list), want+"\nversion=") {
@@ -46,7 +47,7 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 	e.kill(victim)
 	l.more(20)
 	e.up(victim)
-	e.until("the server is an observer", waitTimeout, func() bool { return e.mode(victim) == "observer" })
+	wait.Within(e.T, waitTimeout, "the server is an observer", func() bool { return e.mode(victim) == "observer" })
 	l.end()
 	l.account(e.agree())
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -49,7 +50,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 	for i := range sessions {
 		conn := e.session(leader, waitTimeout)
 		path := fmt.Sprintf("/flood%d", i)
-		_, err := conn.Create(e.within(waitTimeout), path, nil, wire.OpenACL, wire.ModePersistent)
+		_, err := conn.Create(wait.WithTimeout(e.T, waitTimeout), path, nil, wire.OpenACL, wire.ModePersistent)
 		require.NoError(e.T, err)
 		var again func(client.Reply)
 		again = func(r client.Reply) {
@@ -69,7 +70,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func() bool) (peak int64) {
 	e.Helper()
 	end := time.Now().Add(d)
-	e.until(what, d+waitTimeout, func() bool {
+	wait.Within(e.T, d+waitTimeout, what, func() bool {
 		rss, err := e.Servers[server].RSS()
 		require.NoError(e.T, err)
 		peak = max(peak, rss)
@@ -100,7 +101,7 @@ func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	written := sets.Load() - was
 	e.signal(syscall.SIGCONT, victim)
 	began := time.Now()
-	e.until("the follower is back", waitTimeout, func() bool { return e.mode(victim) == "follower" && e.elections(victim) > 1 })
+	wait.Within(e.T, waitTimeout, "the follower is back", func() bool { return e.mode(victim) == "follower" && e.elections(victim) > 1 })
 	t.Logf("stopped while %d MiB were written: the leader's resident memory was at most %d MiB before and %d then; back after %v",
 		written*bytes>>20, before>>20, peak>>20, time.Since(began).Round(time.Millisecond))
 	if peak-before > most {
@@ -138,7 +139,7 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 		leader := e.leader()
 		elections := e.elections(leader)
 		cut(leader)
-		e.until("another server is the only leader", waitTimeout, func() bool {
+		wait.Within(e.T, waitTimeout, "another server is the only leader", func() bool {
 			leading := e.ResponsiveInMode(e.ctx, "leader")
 			return len(leading) == 1 && leading[0] != leader
 		})
@@ -166,7 +167,7 @@ func TestPartition_OneBrokenLinkIsTolerated(t *testing.T) {
 	l.more(500)
 	e.Heal()
 	e.up()
-	e.until("all serve with one leader", waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, "all serve with one leader", func() bool {
 		return len(e.ResponsiveInMode(e.ctx, "leader")) == 1 && len(e.ResponsiveInMode(e.ctx, "follower")) == 2
 	})
 	l.end()

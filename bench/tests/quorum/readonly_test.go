@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/mesh"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -22,17 +23,17 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	lasting := e.session(cut, waitTimeout)
 	e.put(cut, "/a")
 	e.Isolate(cut)
-	e.until("the server is read-only", waitTimeout, func() bool { return e.mode(cut) == "read-only" })
+	wait.Within(e.T, waitTimeout, "the server is read-only", func() bool { return e.mode(cut) == "read-only" })
 
 	if _, err := e.dial(cut, client.Options{}); err == nil {
 		t.Error("a read-only server accepted a client that did not allow read-only mode")
 	}
 	reader, err := e.dial(cut, client.Options{ReadOnly: true})
 	require.NoError(e.T, err)
-	if data, _, err := reader.Get(e.within(waitTimeout), "/a", false); !reader.ReadOnly() || err != nil || string(data) != "/a" {
+	if data, _, err := reader.Get(wait.WithTimeout(e.T, waitTimeout), "/a", false); !reader.ReadOnly() || err != nil || string(data) != "/a" {
 		t.Errorf("ReadOnly() = %v, Get = %q, %v; want true and /a", reader.ReadOnly(), data, err)
 	}
-	if _, err := reader.Set(e.within(waitTimeout), "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
+	if _, err := reader.Set(wait.WithTimeout(e.T, waitTimeout), "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
 		t.Errorf("write on a read-only server = %v, want NotReadOnly", err)
 	}
 	if _, err := e.dial(cut, client.Options{ReadOnly: true, Session: lasting.SessionID(), Password: lasting.Password()}); err == nil {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"troupe/actors/actortest/wait"
 )
 
 // backup takes a backup at the first server, and returns its directory.
@@ -39,7 +41,7 @@ func (m *managed) restore(from string, which ...int) (undo []string) {
 func (m *managed) reports(server int, pattern string) {
 	m.Helper()
 	want := regexp.MustCompile(pattern)
-	m.until("status matches "+pattern, waitTimeout, func() bool {
+	wait.Within(m.T, waitTimeout, "status matches "+pattern, func() bool {
 		out, _ := m.command(server, "status") // the command fails while the server is not serving
 		return want.Match(out)
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/servers/servertest"
 )
@@ -35,9 +36,7 @@ func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 	g.never("they begin without the first one", time.Second, func() bool { return g.serves(1) || g.serves(2) })
 	g.up(0)
 	g.has(0, 3, 0)
-	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	g.wantMarkKept()
 }
 
 // TestSelfManaged_ServersKilledWhileLeavingRejoin: two of three servers, including the leader, are killed while they
@@ -86,9 +85,7 @@ func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 	g.never("they serve by their old list", time.Second, func() bool { return g.serves(1) || g.serves(2) || g.serves(3) || g.serves(4) })
 	g.up(0)
 	g.has(0, 5, 0)
-	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	g.wantMarkKept()
 }
 
 // TestSelfManaged_WipedMajorityWaitsForOperator: two of three disks are wiped, and the third server starts last. The
@@ -111,9 +108,7 @@ func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 	g.up(0, 1)
 	g.more = nil
 	g.up()
-	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	g.wantMarkKept()
 }
 
 // TestSelfManaged_WipedServerJoinsWithNewID: a server that has lost its disk comes back as a new one, while the others
@@ -131,7 +126,7 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 		g.has(victim, 3, 0)
 		l.more(20)
 	}
-	g.until("the new server has replaced the old one in the membership", waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, "the new server has replaced the old one in the membership", func() bool {
 		list := g.list(0)
 		return strings.Contains(list, "server.4=") && strings.Count(list, "server.") == 3
 	})
@@ -165,7 +160,7 @@ func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	g := planSelfManaged(t, 3, 3)
 	g.begin()
 	first := -1
-	g.until("a server has its id", waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, "a server has its id", func() bool {
 		for i := range g.Servers {
 			text, _ := os.ReadFile(filepath.Join(g.Dir(i), "data", "troupe", "membership")) // the file may not exist yet
 			if strings.Contains(string(text), "server.1=") {
@@ -203,7 +198,7 @@ func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
 			return address != g.at[leader] && strings.Contains(line, ":participant;")
 		})
 		g.signal(syscall.SIGSTOP, silent)
-		g.until("another server votes in its place", waitTimeout, func() bool { return g.list(g.leader()) != was })
+		wait.Within(g.T, waitTimeout, "another server votes in its place", func() bool { return g.list(g.leader()) != was })
 		l.more(50)
 		g.signal(syscall.SIGCONT, silent)
 	}
@@ -225,9 +220,7 @@ func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	g.show(g.at...)
 	g.up()
 	g.has(0, 5, 0)
-	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	g.wantMarkKept()
 }
 
 // TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused: a server asks to leave while the autopilot is
@@ -251,10 +244,10 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 	if !strings.Contains(members, "\nheld: ") || !strings.Contains(members, "\nlast change: an operator wants to hold") {
 		t.Errorf("the members command printed\n%s\nwant it to show that the autopilot is paused", members)
 	}
-	wait := time.Second
-	g.until("the server is told why it can't leave", 2*waitTimeout, func() bool {
-		wait *= 2 // double the timeout, since the command prints the leader's reason only if it arrived in time
-		out, err := g.command(leaving, "ensemble", "leave", "--wait", wait.String())
+	timeout := time.Second
+	wait.Within(g.T, 2*waitTimeout, "the server is told why it can't leave", func() bool {
+		timeout *= 2 // double the timeout, since the command prints the leader's reason only if it arrived in time
+		out, err := g.command(leaving, "ensemble", "leave", "--wait", timeout.String())
 		return err != nil && strings.Contains(string(out), "automatic membership changes are paused")
 	})
 	for _, i := range []int{leader, leaving} { // both servers have a pending membership request, which they keep retrying
@@ -265,7 +258,7 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 	g.kill(leaving)
 	g.up(leaving)
 	run(g.command(leader, "ensemble", "resume"))
-	g.until("the leave request is gone from the membership file", waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, "the leave request is gone from the membership file", func() bool {
 		text, err := os.ReadFile(filepath.Join(g.Dir(leaving), "data", "troupe", "membership"))
 		return err == nil && !strings.Contains(string(text), `"Leaving"`)
 	})

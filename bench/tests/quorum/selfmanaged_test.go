@@ -11,6 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 )
 
 // TestSelfManaged_BootstrapsOnceAllServersAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.
@@ -42,9 +43,7 @@ func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 	g.fail(dns.RcodeNameError)
 	g.show()
 	g.up(0, 2)
-	if tree := g.agree(0, 2); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
-	}
+	g.wantMarkKept(0, 2)
 }
 
 // voters returns the numbers of voters and observers in a server's membership.
@@ -57,7 +56,7 @@ func (g *selfManaged) voters(server int) (voters, observers int) {
 // has waits until the membership has these numbers of voters and observers.
 func (g *selfManaged) has(server, voters, observers int) {
 	g.Helper()
-	g.until(fmt.Sprintf("%d voters and %d observers", voters, observers), waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, fmt.Sprintf("%d voters and %d observers", voters, observers), func() bool {
 		v, o := g.voters(server)
 		return v == voters && o == observers
 	})
@@ -71,7 +70,7 @@ func (g *selfManaged) command(server int, args ...string) ([]byte, error) {
 // shows waits until a command on a server's zoo.cfg prints a text.
 func (g *selfManaged) shows(server int, command, text string) {
 	g.Helper()
-	g.until(command+" says "+text, waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, command+" says "+text, func() bool {
 		out, err := g.command(server, command)
 		return err == nil && strings.Contains(string(out), text)
 	})

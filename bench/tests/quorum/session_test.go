@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -26,10 +27,10 @@ func (e *ensemble) ephemeralOwner(server int, path string, timeout time.Duration
 	e.Helper()
 	e.persist(func() error {
 		conn = e.session(server, timeout)
-		if err := conn.Delete(e.within(waitTimeout), path, client.AnyVersion); err != nil && !errors.Is(err, wire.NoNode) {
+		if err := conn.Delete(wait.WithTimeout(e.T, waitTimeout), path, client.AnyVersion); err != nil && !errors.Is(err, wire.NoNode) {
 			return err
 		}
-		_, err := conn.Create(e.within(waitTimeout), path, nil, wire.OpenACL, wire.ModeEphemeral)
+		_, err := conn.Create(wait.WithTimeout(e.T, waitTimeout), path, nil, wire.OpenACL, wire.ModeEphemeral)
 		return err
 	})
 	return conn
@@ -39,9 +40,9 @@ func (e *ensemble) ephemeralOwner(server int, path string, timeout time.Duration
 func (e *ensemble) there(server int, path string) (there bool) {
 	e.Helper()
 	e.use(server, func(conn *client.Conn) error {
-		err := conn.Sync(e.within(waitTimeout), path)
+		err := conn.Sync(wait.WithTimeout(e.T, waitTimeout), path)
 		if err == nil {
-			_, err = conn.Exists(e.within(waitTimeout), path, false)
+			_, err = conn.Exists(wait.WithTimeout(e.T, waitTimeout), path, false)
 		}
 		if there = err == nil; errors.Is(err, wire.NoNode) {
 			return nil
@@ -69,7 +70,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	case <-time.After(waitTimeout / 2): // shorter than the client's ping interval
 		t.Error("the old connection is not closed")
 	}
-	paths, err := moved.Ephemerals(e.within(waitTimeout), "/")
+	paths, err := moved.Ephemerals(wait.WithTimeout(e.T, waitTimeout), "/")
 	if err != nil || !slices.Equal(paths, []string{ephemeral}) {
 		t.Errorf("ephemerals = %q, %v; want %s", paths, err, ephemeral)
 	}
@@ -77,7 +78,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	if !errors.Is(err, client.ErrSessionExpired) {
 		t.Errorf("resuming with a wrong password = %v, want ErrSessionExpired", err)
 	}
-	require.NoError(e.T, moved.Close(e.within(waitTimeout)))
+	require.NoError(e.T, moved.Close(wait.WithTimeout(e.T, waitTimeout)))
 	for i := range e.Servers {
 		if e.there(i, ephemeral) {
 			t.Errorf("the ephemeral of a closed session is there on server.%d", i+1)
@@ -127,9 +128,9 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	events := make(chan wire.WatchEvent, 10)
 	stays, err := e.dial(at, client.Options{OnEvent: func(w wire.WatchEvent) { events <- w }})
 	require.NoError(e.T, err)
-	_, err = stays.Create(e.within(waitTimeout), "/stays", nil, wire.OpenACL, wire.ModeEphemeral)
+	_, err = stays.Create(wait.WithTimeout(e.T, waitTimeout), "/stays", nil, wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(e.T, err)
-	if _, err := stays.Exists(e.within(waitTimeout), "/news", true); !errors.Is(err, wire.NoNode) {
+	if _, err := stays.Exists(wait.WithTimeout(e.T, waitTimeout), "/news", true); !errors.Is(err, wire.NoNode) {
 		t.Fatalf("got %v, want NoNode", err)
 	}
 	abandoned := time.Now() // both sessions' last heartbeats are later than this
@@ -137,8 +138,8 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	orphan := e.ephemeralOwner(leader, "/orphan", sessionTimeout) // this session's server is the one that gets killed
 	goes.Abandon()
 	e.kill(leader)
-	require.NoError(e.T, stays.Sync(e.within(waitTimeout), "/"))
-	if _, err := stays.Create(e.within(waitTimeout), "/news", nil, wire.OpenACL, wire.ModePersistent); err != nil {
+	require.NoError(e.T, stays.Sync(wait.WithTimeout(e.T, waitTimeout), "/"))
+	if _, err := stays.Create(wait.WithTimeout(e.T, waitTimeout), "/news", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatalf("a create on the same connection failed after the leader change: %v", err)
 	}
 	select {
@@ -155,7 +156,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 		}
 	}
 	<-orphan.Done()
-	e.until("the abandoned sessions have expired", waitTimeout, func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
+	wait.Within(e.T, waitTimeout, "the abandoned sessions have expired", func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
 	if took := time.Since(abandoned); took < sessionTimeout {
 		t.Errorf("the abandoned session expired after %v, want at least its timeout", took)
 	}
@@ -226,13 +227,13 @@ func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 		writer, reader := conns[n%len(conns)], conns[(n+1)%len(conns)]
 		want := fmt.Sprint(n)
 		e.persist(func() error {
-			_, err := writer.Set(e.within(waitTimeout), mark, []byte(want), client.AnyVersion)
+			_, err := writer.Set(wait.WithTimeout(e.T, waitTimeout), mark, []byte(want), client.AnyVersion)
 			return err
 		})
 		var got []byte
 		e.persist(func() (err error) {
-			if err = reader.Sync(e.within(waitTimeout), mark); err == nil {
-				got, _, err = reader.Get(e.within(waitTimeout), mark, false)
+			if err = reader.Sync(wait.WithTimeout(e.T, waitTimeout), mark); err == nil {
+				got, _, err = reader.Get(wait.WithTimeout(e.T, waitTimeout), mark, false)
 			}
 			return err
 		})
@@ -254,7 +255,7 @@ func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	var stat wire.Stat
 	var err error
 	for range 20 {
-		stat, err = conn.Set(e.within(waitTimeout), mark, []byte("new"), client.AnyVersion)
+		stat, err = conn.Set(wait.WithTimeout(e.T, waitTimeout), mark, []byte("new"), client.AnyVersion)
 		require.NoError(e.T, err)
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, 700*time.Millisecond)

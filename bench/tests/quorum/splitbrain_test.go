@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -43,17 +44,17 @@ var rollBacks = map[string]func(g *selfManaged, snapshot string){
 func (e *ensemble) runStandalone(server int, use func()) {
 	e.Helper()
 	_, port, _ := strings.Cut(e.Addr(server), ":")
-	alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	use()
-	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 }
 
 // prints waits until 'troupe status' prints a text, whatever its exit status.
 func (g *selfManaged) prints(server int, text string) {
 	g.Helper()
-	g.until("status prints "+text, waitTimeout, func() bool {
+	wait.Within(g.T, waitTimeout, "status prints "+text, func() bool {
 		out, _ := g.command(server, "status") // the command fails while the server is not serving
 		return strings.Contains(string(out), text)
 	})
@@ -62,7 +63,7 @@ func (g *selfManaged) prints(server int, text string) {
 // answers waits until the response from a URL contains a text.
 func (e *ensemble) answers(url, text string) {
 	e.Helper()
-	e.until(url+" has "+text, waitTimeout, func() bool {
+	wait.Within(e.T, waitTimeout, url+" has "+text, func() bool {
 		r, err := http.Get(url)
 		if err != nil {
 			return false
@@ -84,7 +85,7 @@ func TestSplitBrain_RolledBackSoleVoterRejoinsItsEnsemble(t *testing.T) {
 			g.begin(0)
 			// On a stalled machine the others' probes may come too late, and the server is fenced instead.
 			fenced := func() bool { return strings.Contains(g.log(0), "this server is fenced") }
-			g.until("the first server has rejoined, or is fenced", waitTimeout, func() bool { return fenced() || g.rejoined(0) })
+			wait.Within(g.T, waitTimeout, "the first server has rejoined, or is fenced", func() bool { return fenced() || g.rejoined(0) })
 			if g.put(1, "/later"); !fenced() {
 				g.agree()
 			}

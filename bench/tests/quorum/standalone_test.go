@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire/client"
@@ -24,7 +25,7 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	spec := servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0)}
 	for _, lines := range [][]string{nil, {"server.1=127.0.0.1:2888:3888"}} {
 		spec.Config = lines
-		if s, err := servers.Start(e.within(waitTimeout), spec); err == nil {
+		if s, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), spec); err == nil {
 			t.Fatal("the member started standalone, want it to refuse", s.Kill())
 		} else if text := err.Error(); !strings.Contains(text, "1 2 3") || !strings.Contains(text, "troupe export") {
 			t.Errorf("the error is %s, want it to name the members and troupe export", text)
@@ -44,18 +45,18 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	if out, err := exec.Command(spec.Binary, "export", filepath.Join(e.Dir(0), "zoo.cfg"), "--to", filepath.Join(own.Dir, "data")).CombinedOutput(); err != nil {
 		t.Fatalf("%v: got %s, want no error", err, out)
 	}
-	alone, err := servers.Start(e.within(waitTimeout), own)
+	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), own)
 	require.NoError(e.T, err)
 	t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
-	conn, err := client.Dial(e.within(waitTimeout), client.Options{Servers: []string{alone.Addr}})
+	conn, err := client.Dial(wait.WithTimeout(e.T, waitTimeout), client.Options{Servers: []string{alone.Addr}})
 	require.NoError(e.T, err)
 	defer conn.Abandon()
-	stat, err := conn.Set(e.within(waitTimeout), mark, nil, client.AnyVersion)
+	stat, err := conn.Set(wait.WithTimeout(e.T, waitTimeout), mark, nil, client.AnyVersion)
 	require.NoError(e.T, err)
 	if ahead := stat.Mzxid.Epoch(); ahead < 1<<20 {
 		t.Errorf("the standalone server writes in epoch %d, want at least 1<<20", ahead)
 	}
-	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 
 	// Returning to the ensemble deletes no data. The server can rejoin once its standalone data are moved away.
 	old := filepath.Join(e.data(0), "troupe")
@@ -66,7 +67,5 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	e.stop(0)
 	require.NoError(e.T, os.Rename(old, filepath.Join(own.Dir, "safe")))
 	e.up(0)
-	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("the acknowledged write is lost on the other servers: got %+v", tree[mark])
-	}
+	e.wantMarkKept()
 }

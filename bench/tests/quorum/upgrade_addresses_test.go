@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 )
 
@@ -22,7 +23,7 @@ func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 		m.at[i] = fmt.Sprintf("127.0.0.%d", i+12)
 		m.show(m.at...)
 		m.up(i)
-		m.until("three servers vote", waitTimeout, func() bool { return strings.Count(m.list(i), ":participant") == 3 })
+		wait.Within(m.T, waitTimeout, "three servers vote", func() bool { return strings.Count(m.list(i), ":participant") == 3 })
 	}
 	m.lists(0, m.at...)
 	m.holds(map[string]bool{mark: true})
