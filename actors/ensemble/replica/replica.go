@@ -43,11 +43,11 @@ const (
 	checkpointNodes   = 40_000
 )
 
-// Messages to the parent.
+// Messages to the parent, the server's root actor.
 type (
 	// Recovered says that the replica has finished recovering from disk, after a start or restart.
 	Recovered struct{}
-	// Serving says that Tree and Role are ready to serve clients.
+	// Serving says that the tree actor and the leader or follower actor (Role) are ready to serve clients.
 	Serving struct {
 		Tree, Role *actor.PID
 		Leader     sessions.LeaderInfo
