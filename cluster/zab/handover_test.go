@@ -118,7 +118,7 @@ func TestHandover_WaitsForWritesQueuedBehindAReconfig(t *testing.T) {
 	}
 }
 
-func TestHandover_PausesNoWritesIfFencedOrWithoutUpgradedLearners(t *testing.T) {
+func TestHandover_PausesNoWritesIfFencedOrWithoutLearners(t *testing.T) {
 	for name, r := range map[string]*term{
 		"without learners":      lead(t, 1, history(5, 5)).step(Flush{}).step(Shutdown{Handover: true}),
 		"when fenced":           servingThree(t, schema.MaxClusterVersion).step(Shutdown{}),
