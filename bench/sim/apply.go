@@ -83,6 +83,9 @@ func (n *node) corruptTree() {
 // transfer sends a snapshot of the current tree to a learner, in several chunks.
 func (n *node) transfer(f zab.SendSnapshot) {
 	s := &state{tree: clone(n.tree), zxid: n.tree.AppliedZxid(), index: n.index, last: n.delivered}
+	if n.w.operating != nil { // like a real leader, which may then send less than the learner has logged
+		s = n.disk.state
+	}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
 	n.w.summarize("server %d gets the whole state of server %d, at %v", f.Peer, n.id, s.zxid)
 	n.w.chain.states[f.JoinID] = s

@@ -179,6 +179,7 @@ func (d *disk) work() {
 		for i := range done {
 			d.do(&done[i])
 		}
+		d.w.countDiskWrite()
 		d.work()
 		d.tell(&done[k-1])
 		if len(d.queue) == 0 {
@@ -218,9 +219,12 @@ func (d *disk) do(o *operation) {
 		}
 		d.current, d.isCopy = o.epoch, false
 		if o.markIntact {
-			d.ensemble, d.logIntact = o.ensemble, true
+			d.ensemble, d.logIntact, d.imported, d.unverified = o.ensemble, true, false, false
 		}
 	case replacing:
+		old := d.n.stored()
+		next := old.AfterSnapshot(o.state.zxid)
+		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch, next.ClusterID, next.LogIntact, false, false
 		d.state, d.committed = o.state, o.state.zxid
 		d.log = journal{low: o.state.zxid, lowSum: o.state.last.sum}
 		d.history, d.n.diverged = nil, false

@@ -17,6 +17,7 @@
 //	scenario.go                        special scenarios, most with a file of their own
 //	operator.go, operator_mistakes.go  an operator's mistakes
 //	operator_remedies.go               the remedies that unavailable servers recommend
+//	interrupted_import.go              a failure while an ensemble starts from a backup or from ZooKeeper's files
 //	mutate*.go                         planted bugs, which show that the checks find bugs
 //
 // What is checked:

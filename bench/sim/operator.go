@@ -90,6 +90,10 @@ func (w *world) planOperating() {
 	for _, n := range members {
 		w.dnsRecords = append(w.dnsRecords, n.address())
 	}
+	if w.o.Import != nil {
+		w.planImport(members)
+		return
+	}
 	for i, n := range members {
 		w.configure(n)
 		switch {

@@ -3,10 +3,12 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/bootstrap"
+	lifecycle "troupe/cluster/node"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -14,8 +16,9 @@ import (
 
 // restored is a disk's metadata about the backup from which its data were restored.
 type restored struct {
-	restore  peermsg.RestorePoint
-	replaced []string // ids of the ensembles whose data a restore has replaced
+	restore              peermsg.RestorePoint
+	imported, unverified bool     // see zab.DiskState
+	replaced             []string // ids of the ensembles whose data a restore has replaced
 }
 
 // takeBackup backs up the leader's tree, without its membership.
@@ -24,11 +27,16 @@ func (w *world) takeBackup() {
 	for _, leader := range w.leaders(false) {
 		n = leader
 	}
-	r, at := znode.NewRestorer(zookeeper.SessionPassword), n.tree.AppliedZxid()
-	for path, z := range n.tree.All() {
+	w.backup = backupOf(n.tree)
+}
+
+// backupOf returns the checkpoint that a restore or an import makes of a tree.
+func backupOf(t *znode.Tree) *state {
+	r, at := znode.NewRestorer(zookeeper.SessionPassword), t.AppliedZxid()
+	for path, z := range t.All() {
 		r.Insert(path, z)
 	}
-	w.backup = &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
+	return &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
 }
 
 // restoreBackup simulates 'troupe restore --replace' on servers, and restarts them. If empty is true, their disks are
@@ -45,7 +53,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		}
 		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
 		d.state, d.log, d.accepted, d.current = w.backup, journal{low: at}, highest+1, at.Epoch()
-		d.logIntact, d.isCopy, d.restore = true, true, peermsg.RestorePoint{ID: at.String()}
+		d.logIntact, d.imported, d.unverified, d.restore = true, true, true, peermsg.RestorePoint{ID: at.String()}
 		if !empty && oldDisk.ensemble != "" {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
@@ -69,6 +77,12 @@ func (w *world) servers() []*node {
 func (n *node) onlyRestored() bool {
 	last, _ := n.disk.log.last()
 	return n.fromBackup() && last == n.w.backup.zxid
+}
+
+// hasImportedID reports whether the server announces lifecycle.ImportedID as its cluster id.
+func (n *node) hasImportedID() bool {
+	d := n.disk
+	return d.isCopy || d.imported || n.onlyRestored() && strings.HasPrefix(d.ensemble, lifecycle.ImportedID)
 }
 
 // fromBackup reports whether the server's checkpoint descends from a restored backup. A restore is recognized by the

@@ -24,8 +24,7 @@ func (n *node) position() zab.Position {
 func (n *node) stored() zab.DiskState {
 	d := n.disk
 	last, _ := d.log.last()
-	adopted := d.isCopy && d.restore.ID != ""
-	return zab.DiskState{Imported: adopted, UnverifiedImport: adopted, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.ends(), History: d.history.TrustedPart(max(d.current, last.Epoch())),
+	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.ends(), History: d.history.TrustedPart(max(d.current, last.Epoch())),
 		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmpty: n.trusted}
 }
 

@@ -20,7 +20,8 @@ type Options struct {
 	Seed     uint64
 	Scenario Scenario
 	Mutation Mutation
-	Plan     *Plan // for the scenario OperatorMistakes; nil for a random plan
+	Plan     *Plan       // for the scenario OperatorMistakes; nil for a random plan
+	Import   *ImportPlan // makes the servers of Plan start from imported data, in place of any mistakes
 	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
 	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil disables tracing.
@@ -48,6 +49,7 @@ type Result struct {
 	Repairs                               int           // damaged disks that were quarantined
 	FencedServers                         int           // servers that have lost a split brain
 	Unused                                int           // standalone servers whose data were moved aside because no client had written
+	DiskWrites                            int           // synced disk operations, counted only with Options.Import
 	Remedies                              int           // remedies that the operator carried out
 	NeedsManualRemedy                     int           // 1 if the run has ended at a remedy that the simulator cannot carry out
 	ReadOnlySessions                      int           // sessions on read-only servers

@@ -38,7 +38,7 @@ func (n *node) canReconfigure() bool {
 // LocalState implements lifecycle.Host.
 func (n *node) LocalState() lifecycle.LocalState {
 	d := n.disk
-	f := lifecycle.LocalState{AppliedZxid: n.tree.AppliedZxid(), CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, LogIntact: d.logIntact, Imported: d.isCopy || n.onlyRestored(),
+	f := lifecycle.LocalState{AppliedZxid: n.tree.AppliedZxid(), CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, LogIntact: d.logIntact, Imported: n.hasImportedID(),
 		Znodes: int64(n.tree.Counts().Nodes - systemZnodes), Config: n.servers(), Addresses: n.addresses()}
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()
@@ -120,7 +120,7 @@ func shakeHands(a, b *node) bool {
 // hello returns the part of the server's Hello that describes its data.
 func (n *node) hello() peermsg.Hello {
 	d := n.disk
-	f := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, Imported: d.isCopy || n.onlyRestored()}
+	f := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, Imported: n.hasImportedID()}
 	f.LastZxid, _ = d.log.last()
 	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
 	if d.logIntact && f.LastZxid != 0 {

@@ -60,7 +60,7 @@ func (n *node) refusesStandalone() bool {
 func (n *node) setAsideUnused() {
 	d := n.disk
 	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, Rules: d.rules},
-		Accepted: d.accepted, Trimmed: d.log.low, LogIntact: d.logIntact, Imported: d.isCopy}
+		Accepted: d.accepted, Trimmed: d.log.low, LogIntact: d.logIntact, Imported: d.imported}
 	if n.w.operating == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.MayBeUnused() {
 		return
 	}

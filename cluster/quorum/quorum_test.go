@@ -62,11 +62,12 @@ func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 	lostLog, empty := peermsg.LogPosition{LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LogIntact: true}
 	data, imported := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 7, LogIntact: true}, peermsg.LogPosition{LastZxid: 7}
 	copied, damaged := peermsg.LogPosition{LastZxid: 7, LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 9, LostLog: true}
+	written := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 8, LogIntact: true}
 	for _, c := range []struct {
 		servers        []peermsg.LogPosition
 		some, allThere bool
 	}{{[]peermsg.LogPosition{lostLog, lostLog}, true, true}, {[]peermsg.LogPosition{lostLog, empty}, false, true}, {[]peermsg.LogPosition{lostLog, data}, false, false},
-		{[]peermsg.LogPosition{lostLog, imported}, false, true}, {[]peermsg.LogPosition{imported, data}, false, false},
+		{[]peermsg.LogPosition{lostLog, imported}, false, true}, {[]peermsg.LogPosition{imported, data, lostLog}, false, true}, {[]peermsg.LogPosition{imported, written, lostLog}, false, false},
 		{[]peermsg.LogPosition{copied, imported, lostLog}, false, true}, {[]peermsg.LogPosition{damaged, damaged, damaged}, false, false},
 		{[]peermsg.LogPosition{damaged, lostLog}, false, false}, {[]peermsg.LogPosition{damaged, imported}, false, false}} {
 		if some, all := MayBootstrap(false, c.servers...), MayBootstrap(true, c.servers...); some != c.some || all != c.allThere {

@@ -35,8 +35,7 @@ type Position struct {
 	// Config is the membership as of the last record applied.
 	Config  quorum.Config
 	LostLog bool // this server may have lost records that it had acknowledged
-	// LogIntact is true once this server has been part of an established quorum, so that its log holds every record
-	// that it ever acknowledged.
+	// LogIntact is true if the log is known to hold every record that this server ever acknowledged.
 	LogIntact bool
 	ClusterID string // the cluster id; "" if it has none yet
 	// NeedSnapshot says that this server's tree may be wrong, and has to be replaced.

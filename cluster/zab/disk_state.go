@@ -12,8 +12,7 @@ type DiskState struct {
 	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, as in Position
 	History                     peermsg.History
 	ClusterID                   string
-	// LogIntact is true if the server has been part of an established quorum since its disk was empty, so that its log
-	// is intact.
+	// LogIntact is true if a leader has synchronized the server since its disk was empty: see the package comment.
 	LogIntact                  bool
 	Imported, UnverifiedImport bool // whether the data were imported; see Position
 	// TrustEmpty is the operator's assertion that this server has lost no records.
@@ -31,6 +30,21 @@ func (d *DiskState) ResetEpochs() {
 // since.
 func (d *DiskState) PredatedBy(ensemble string) bool {
 	return d.LastZxid == 0 && (ensemble == "" || ensemble != d.ClusterID)
+}
+
+// AfterSnapshot returns the state of a server that has replaced its data by a snapshot at z. It keeps its epochs. If z
+// is below the end of its log, the server may lose records that it has acknowledged, so the new log is not intact until
+// a leader has synchronized it.
+func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
+	next := DiskState{AcceptedEpoch: d.AcceptedEpoch, CurrentEpoch: d.CurrentEpoch, LastZxid: z,
+		LogIntact: (d.LogIntact || EnteredEpochEmpty(d.CurrentEpoch, d.LastZxid)) && z >= d.LastZxid}
+	if !next.LogIntact && z == 0 { // or EnteredEpochEmpty would conclude that nothing was lost
+		next.AcceptedEpoch, next.CurrentEpoch = max(d.AcceptedEpoch, d.CurrentEpoch), 0
+	}
+	if d.LastZxid != 0 { // the id of an empty log is provisional
+		next.ClusterID = d.ClusterID
+	}
+	return next
 }
 
 // Load copies the persistent state into p and derives LostLog. A server that may have lost acknowledged records does

@@ -47,8 +47,9 @@
 // server waits for its own disk once a quorum of the others has a record: see slow_disk.go.
 //
 // A server's log is intact if it holds every record that the server ever acknowledged. The server persists this flag,
-// with the cluster id, once it has been part of an established quorum; a wiped disk lacks the flag. No client request
-// is proposed until a quorum has intact logs, so an interrupted bootstrap can safely start over.
+// with the cluster id, once it has received a leader's whole history. If that history is empty, or the server has only
+// imported data, it waits until the leader is established. A wiped disk lacks the flag. No client request is proposed
+// until a quorum has intact logs, so an interrupted bootstrap can safely start over.
 //
 // A server's current epoch is the larger of the persisted current epoch and the epoch of its last record, because a
 // server logs a record only after all of the leader's history that precedes it.

@@ -162,6 +162,10 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return f.onTruncate(m, out)
 	case *peermsg.NewLeader:
 		f.newLeader, f.history = m, f.last
+		// The log now has the leader's whole history. If it were marked as intact only at UpToDate, a power loss could
+		// leave an established leader as the only server that counts towards a quorum. An empty log counts once it has
+		// entered an epoch, and imported data count as they are.
+		f.pos.LogIntact = f.pos.LogIntact || f.last != 0 && !f.pos.Imported
 		return append(out, SetCurrentEpoch{m.Epoch, m.ClusterID, f.pos.LogIntact})
 	case *peermsg.UpToDate:
 		f.serving = true

@@ -84,6 +84,11 @@ type flight struct {
 	sent  time.Duration
 }
 
+// hasUnverifiedImport reports whether the learner has only imported data, which the leader's snapshot has to replace.
+func (n *learner) hasUnverifiedImport() bool {
+	return n.info.NeedSnapshot && n.info.CommittedZxid == 0 && n.info.LastZxid != 0 && !n.info.LogIntact
+}
+
 // acknowledge records a cumulative acknowledgement up to z, and removes the proposals that it covers from flight.
 func (n *learner) acknowledge(z wire.Zxid, now time.Duration) {
 	n.acked = max(n.acked, z)

@@ -49,6 +49,11 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if !n.voter {
 		limit = r.pipeline.committed // an observer gets only what is committed
 	}
+	if n.cursor < limit && n.hasUnverifiedImport() {
+		// The snapshot must come first. It would drop any later records from the learner's log, after which the learner
+		// would no longer count towards a quorum.
+		return r.sync.sendSnapshot(n, out)
+	}
 	for n.cursor < limit && n.bytes < r.o.WindowBytes {
 		s, i := r.pipeline.window.after(n.cursor)
 		if s == nil {

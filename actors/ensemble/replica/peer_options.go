@@ -107,9 +107,7 @@ func exporter(m *recovered, sent *atomic.Int64) leader.Exporter {
 	}
 }
 
-// incoming is a snapshot being received from the leader. Installing it preserves the server's epochs. If the snapshot's
-// zxid is below the end of the log that it replaces, the server may lose records that it has acknowledged. In that case
-// the new log is not marked as intact until a leader has synchronized it.
+// incoming is a snapshot being received from the leader.
 type incoming struct {
 	*persistence.IncomingSnapshot
 	log  *wal.Log
@@ -118,17 +116,10 @@ type incoming struct {
 
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
-	accepted, current := i.log.Epochs()
-	last := end(i.log)
-	logIntact := (i.log.IsIntact() || zab.EnteredEpochEmpty(current, last)) && i.zxid >= last
-	if !logIntact && i.zxid == 0 {
-		accepted, current = max(accepted, current), 0 // or zab.EnteredEpochEmpty would conclude that nothing was lost
-	}
-	ensemble := i.log.ClusterID()
-	if last == 0 {
-		ensemble = "" // the id of an empty log is provisional
-	}
-	return i.IncomingSnapshot.Finish(accepted, current, ensemble, logIntact)
+	old := zab.DiskState{LastZxid: end(i.log), ClusterID: i.log.ClusterID(), LogIntact: i.log.IsIntact()}
+	old.AcceptedEpoch, old.CurrentEpoch = i.log.Epochs()
+	d := old.AfterSnapshot(i.zxid)
+	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
 }
 
 func (r *Replica) receiver(m *recovered) func(wire.Zxid, uint64) (follower.IncomingSnapshot, error) {

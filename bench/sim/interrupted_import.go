@@ -1,0 +1,93 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// ImportPlan describes an ensemble that starts from imported data, and one failure during that start. The servers that
+// are left must serve the imported data without an operator.
+type ImportPlan struct {
+	WithData int  // the first WithData servers have the data; the others are empty
+	Backup   bool // the data come from a backup, not from Apache ZooKeeper's files with a verified digest
+	Late     bool // the last server starts only after the failure
+	// FailAfter is the number of disk writes, on all servers, after which the failure happens.
+	FailAfter int
+	// Victim is the index of a server that fails permanently, or PowerLoss.
+	Victim int
+}
+
+// PowerLoss is the ImportPlan.Victim for a power loss on all servers, which then restart.
+const PowerLoss = -1
+
+const (
+	importedZnode = "imported"
+	importTime    = 20 * time.Second // how long the servers may take to serve
+)
+
+// planImport starts the servers of an ImportPlan.
+func (w *world) planImport(members []*node) {
+	p, t := w.o.Import, znode.NewRestorer(nil)
+	for path, z := range znode.New().All() {
+		t.Insert(path, z)
+		if path == "/zookeeper/quota" {
+			t.Insert("/"+importedZnode, z)
+		}
+	}
+	w.backup = backupOf(t.Tree(wire.MakeZxid(1, 30), nil))
+	w.restoreBackup(members[:p.WithData], true)
+	for i, n := range members {
+		if w.configure(n); !p.Backup {
+			n.disk.unverified, n.disk.restore, n.disk.history = false, peermsg.RestorePoint{}, nil
+		}
+		if !p.Late || i < len(members)-1 {
+			w.at(w.randUpTo(200*time.Millisecond), n.boot)
+		}
+	}
+	w.write()
+	w.awaitImport(members)
+}
+
+// countDiskWrite causes the failure of an ImportPlan when its time has come.
+func (w *world) countDiskWrite() {
+	p := w.o.Import
+	if p == nil {
+		return
+	}
+	if w.result.DiskWrites++; w.result.DiskWrites != p.FailAfter {
+		return
+	}
+	w.after(0, func() {
+		w.result.Faults++
+		w.summarize("the failure happens: %+v", *p)
+		for i, n := range w.nodes[:w.plan.Servers] {
+			if n.alive && (p.Victim == i || p.Victim == PowerLoss) {
+				n.crash(true)
+			}
+			if n.discarded = p.Victim == i; !n.discarded {
+				w.after(w.randUpTo(200*time.Millisecond), n.boot)
+			}
+		}
+	})
+}
+
+// awaitImport ends the run once every running server serves the imported data and some later writes.
+func (w *world) awaitImport(members []*node) {
+	waits := func(n *node) bool {
+		late := w.o.Import.Late && w.result.Faults == 0 && n == members[len(members)-1]
+		return !n.discarded && !late && (!n.serving || len(n.names()) < 4 || !slices.Contains(n.names(), importedZnode))
+	}
+	switch {
+	case !slices.ContainsFunc(members, waits):
+		w.checkLastCopies()
+		w.finish = done
+	case w.now > importTime:
+		w.fail(IntactMajority, "the servers do not serve the imported data: %s", w.describeAll())
+	default:
+		w.after(100*time.Millisecond, func() { w.awaitImport(members) })
+	}
+}
