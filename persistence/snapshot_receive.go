@@ -8,6 +8,7 @@ import (
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // IncomingSnapshot is a snapshot that is being received from another member, while the server's own stays active. It is not
@@ -22,6 +23,7 @@ type IncomingSnapshot struct {
 	chunks     *snapshot.Receiver
 	complete   bool // all chunks have been received
 	received   int64
+	history    peermsg.History
 	aside      string // suffix of the directory that keeps the replaced data; "" deletes them
 	switched   bool   // Finish may have activated the received snapshot, so Abort must not remove it
 }
@@ -90,6 +92,9 @@ func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
 // ReceivedBytes returns the number of bytes in the chunks received so far.
 func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 
+// SetHistory sets the tenure history of the log that Finish creates.
+func (in *IncomingSnapshot) SetHistory(h peermsg.History) { in.history = h }
+
 // Finish atomically activates the received snapshot together with a new, empty log; the next Open uses them. The log
 // begins after the snapshot's zxid, which counts as committed. It stores the given epochs and cluster id, and whether
 // the log is intact.
@@ -100,7 +105,7 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 	if !in.complete {
 		return errors.New("switch to a received snapshot: its last chunk is missing")
 	}
-	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current, ClusterID: ensemble, Integrity: wal.LogIncomplete}
+	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current, ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history}
 	if intact {
 		begin.Integrity = wal.LogIntact
 	}

@@ -116,7 +116,7 @@ func (n *node) stateReceived(m *peermsg.SnapshotChunk) {
 	}
 	n.receiving = false
 	n.saveReplacedData()
-	n.disk.ask(operation{kind: replacing, state: n.w.chain.states[m.JoinID]})
+	n.disk.ask(operation{kind: replacing, state: n.w.chain.states[m.JoinID], history: n.follower.LeaderHistory()})
 }
 
 // checkpoint writes a checkpoint, and trims the log.

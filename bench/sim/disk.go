@@ -227,7 +227,7 @@ func (d *disk) do(o *operation) {
 		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch, next.ClusterID, next.LogIntact, false, false
 		d.state, d.committed = o.state, o.state.zxid
 		d.log = journal{low: o.state.zxid, lowSum: o.state.last.sum}
-		d.history, d.n.diverged = nil, false
+		d.history, d.n.diverged = o.history, false
 	case inheriting:
 		d.history = o.history
 	}

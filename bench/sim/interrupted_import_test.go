@@ -32,7 +32,10 @@ func failAtEveryDiskWrite(t *testing.T, setup Setup, servers int, p ImportPlan) 
 func TestImport_SurvivesPowerLossAtEveryDiskWrite(t *testing.T) {
 	for _, setup := range []Setup{Static, SelfManaged} {
 		for _, backup := range []bool{false, true} {
-			for _, c := range []struct{ servers, withData int }{{3, 1}, {3, 2}, {3, 3}, {5, 1}, {5, 2}} {
+			for _, c := range []struct{ servers, withData int }{{3, 1}, {3, 2}, {3, 3}, {5, 2}} {
+				if c.servers > 3 && setup != Static {
+					continue // only the servers with data are initial voters, so more servers add nothing
+				}
 				failAtEveryDiskWrite(t, setup, c.servers, ImportPlan{WithData: c.withData, Backup: backup, Victim: PowerLoss})
 			}
 		}

@@ -123,9 +123,13 @@ func (n *node) names() []string {
 	return names
 }
 
-// checkSameTree checks that a follower that starts serving has no write that its leader lacks.
+// checkSameTree checks that a follower that starts serving has no write that its leader lacks, and has its
+// leader's tree if both are at the same zxid.
 func (w *world) checkSameTree(n *node) {
 	if leader := n.leaderNode(); w.operating != nil && leader != nil && leader.leader != nil && !leader.standalone {
+		if z := n.tree.AppliedZxid(); z == leader.tree.AppliedZxid() && n.tree.Digest() != leader.tree.Digest() {
+			w.fail(SameTree, "%s serves a tree that differs from its leader's at %v", n.address(), z)
+		}
 		has := leader.disk.writes(^wire.Zxid(0) >> 1)
 		if i := slices.IndexFunc(n.names(), func(name string) bool { return !has[name] }); i >= 0 {
 			w.fail(SameTree, "%s serves /%s, which its leader does not have", n.address(), n.names()[i])

@@ -87,6 +87,7 @@ const (
 	DiscardDivergedData
 	DialOnlyConfiguredAddress
 	RestoreDropsID
+	RestoreKeepsNoHistory
 	DiscardSplitBrainWinner
 	ApplyBeforeNeededFsync
 	CheckpointAheadOfWAL
@@ -143,6 +144,7 @@ var bugs = [NumMutations]string{
 	DiscardDivergedData:              "a server whose log has diverged copies the leader's data without saving its own",
 	DialOnlyConfiguredAddress:        "members are dialed only at their listed addresses",
 	RestoreDropsID:                   "after a restore, every self-managed server assumes id 1",
+	RestoreKeepsNoHistory:            "a restored tree is mistaken for the live tree at the same zxid",
 	DiscardSplitBrainWinner:          "the remedy for a split brain discards the data of the established ensemble",
 
 	// Bugs in session handling.

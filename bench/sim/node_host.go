@@ -107,7 +107,9 @@ func (n *node) splitBrain(what string, peer peermsg.Lineage) {
 }
 
 // BootstrappedWithout implements lifecycle.Host.
-func (n *node) BootstrappedWithout(voters []wire.ServerID) { n.tracef("has bootstrapped without %v", voters) }
+func (n *node) BootstrappedWithout(voters []wire.ServerID) {
+	n.tracef("has bootstrapped without %v", voters)
+}
 
 // startRole starts the leader or follower role.
 func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) {
@@ -165,10 +167,7 @@ func (n *node) endRole(o zab.RoleEnded) {
 		rest = n.follower.CarryOver()
 	}
 	n.tail = rest.Tail
-	// After a restore, live data and a backup at the same zxid may have different cluster versions. Only the next
-	// digest check detects that, which is a documented limitation.
-	mixed := n.w.operating != nil && n.w.backup != nil && (o.Halt || o.NeedSnapshot)
-	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion() && !mixed) && n.w.o.Mutation == 0 {
+	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion()) && n.w.o.Mutation == 0 {
 		n.w.fail(Soundness, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid, rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
 	}
 	n.created = append(n.created, n.clients.End()...)

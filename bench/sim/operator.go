@@ -49,7 +49,7 @@ type operating struct {
 	damaged   map[*node]bool   // servers that a mistake has taken out of the ensemble, or rolled back
 	separated bool             // some server could not find the ensemble, so that a split brain was possible
 	backup    *state           // taken before the first mistake
-	restoring []*node          // servers that have not served since a backup was restored on all
+	restoring []*node          // self-managed servers that have not served since a restore on empty disks
 	hostsUsed int              // number of new addresses handed out
 	ledger
 }

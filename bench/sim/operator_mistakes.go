@@ -98,7 +98,9 @@ func (w *world) makeMistake(m Mistake) {
 		w.damaged[n] = true
 	case RestoreAllServers, RestoreOnEmptyDisks:
 		w.restoreBackup(w.servers(), m.Kind == RestoreOnEmptyDisks)
-		w.restoring = w.servers()
+		if w.restoring = nil; m.Kind == RestoreOnEmptyDisks && n.managed {
+			w.restoring = w.servers()
+		}
 		if m.Kind == RestoreOnEmptyDisks && n.managed && slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address()) }) {
 			w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no leftover member of the old ensemble
 		}
@@ -109,9 +111,8 @@ func (w *world) makeMistake(m Mistake) {
 	}
 }
 
-// interruptRestore models a documented limitation: a restored server counts towards a majority only once it has served
-// as a voter. So if a mistake removes or adds a server before then, all restored servers that have not served yet count
-// as damaged too.
+// interruptRestore models a documented limitation: self-managed servers that are restored on empty disks bootstrap,
+// which needs all of them. So if a mistake removes or adds a server before they have served, they count as damaged too.
 func (w *world) interruptRestore(kind MistakeKind) {
 	switch kind {
 	case SetSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:

@@ -117,6 +117,8 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"the only voter of a restore is replaced":          {13618, &Plan{GrownFromOne, 3, []Mistake{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
 		"live data meet their backup at the same zxid":     {8569, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
 		"the same, after running standalone":               {8653, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
+		"a standalone server copies a backup":              {3828, &Plan{Static, 3, []Mistake{{RestoreOneServer, 0, false}, {RunStandalone, 2, true}}}},
+		"a late restored server meets a trimmed log":       {4582, &Plan{Static, 3, []Mistake{{RestoreOnEmptyDisks, 2, true}, {SetSelfAsOnlySeed, 0, true}}}},
 		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
 		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
 		"all servers return at new addresses":              {10389, &Plan{GrownFromOne, 3, []Mistake{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
@@ -124,6 +126,16 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"a third server relates two ensembles of one":      {11083, &Plan{GrownFromOne, 3, []Mistake{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
 		t.Run(name, func(t *testing.T) { operate(t, new(Result), c.seed, c.plan) })
+	}
+}
+
+// TestOperator_BackupIsNotMistakenForLiveData: one server is restored, and another loses its disk and is trusted. With
+// odd seeds no write follows the backup, so the trusted server may copy live data that end at the backup's zxid.
+func TestOperator_BackupIsNotMistakenForLiveData(t *testing.T) {
+	for seed := 1; seed < 40; seed += 2 {
+		for _, setup := range []Setup{Static, SelfManaged} {
+			operate(t, new(Result), seed, &Plan{setup, 3, []Mistake{{RestoreOneServer, seed % 3, false}, {WipeDisk, (seed + 1) % 3, false}}})
+		}
 	}
 }
 

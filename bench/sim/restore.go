@@ -9,6 +9,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/bootstrap"
 	lifecycle "troupe/cluster/node"
+	"troupe/cluster/restore"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -54,6 +55,9 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
 		d.state, d.log, d.accepted, d.current = w.backup, journal{low: at}, highest+1, at.Epoch()
 		d.logIntact, d.imported, d.unverified, d.restore = true, true, true, peermsg.RestorePoint{ID: at.String()}
+		if w.o.Mutation != RestoreKeepsNoHistory {
+			d.history = restore.History(at.Epoch())
+		}
 		if !empty && oldDisk.ensemble != "" {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}

@@ -17,6 +17,17 @@ import (
 	"troupe/wire/peermsg"
 )
 
+// restoredTenure stands in for the leader that wrote the last epoch of a backup. It is the same for all restores, so
+// that the restored servers agree on it.
+const restoredTenure = 1
+
+// History returns the tenure history of a member that is restored from a backup that ends in the given epoch. A restore
+// ends all sessions, so its tree differs from the live tree at the same zxid. This history diverges from the live one,
+// so no leader mistakes one for the other, even on a server that has copied the data and has no cluster id yet.
+func History(last wire.Epoch) peermsg.History {
+	return peermsg.History{{First: last, Number: restoredTenure}}
+}
+
 // CheckCompatible returns an error if a restore from backup prevents two servers from linking. replaced has the cluster
 // ids of the data that restores have replaced on this server. If both servers are serving, there is a split brain,
 // which CheckCompatible leaves to fencing.

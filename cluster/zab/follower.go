@@ -38,6 +38,9 @@ type Follower struct {
 	asked     time.Duration // when FollowerInfo was last sent
 	ended     bool
 
+	leaderHistory   peermsg.History // the leader's tenure history; nil if it has sent none
+	historyUnstored bool            // leaderHistory is not stored yet: see storeHistory
+
 	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
 	// durable.
 	last      wire.Zxid // last record appended
@@ -61,6 +64,9 @@ func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSes
 
 // Applied returns the zxid of the last record handed out in a Commit.
 func (f *Follower) Applied() wire.Zxid { return f.applied }
+
+// LeaderHistory returns the tenure history to store with a snapshot from the leader, or nil if it is unknown.
+func (f *Follower) LeaderHistory() peermsg.History { return f.leaderHistory }
 
 // CarryOver returns the in-memory state that this server's next role starts from.
 func (f *Follower) CarryOver() CarryOver {
@@ -166,7 +172,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		// leave an established leader as the only server that counts towards a quorum. An empty log counts once it has
 		// entered an epoch, and imported data count as they are.
 		f.pos.LogIntact = f.pos.LogIntact || f.last != 0 && !f.pos.Imported
-		return append(out, SetCurrentEpoch{m.Epoch, m.ClusterID, f.pos.LogIntact})
+		return append(f.storeHistory(out), SetCurrentEpoch{m.Epoch, m.ClusterID, f.pos.LogIntact})
 	case *peermsg.UpToDate:
 		f.serving = true
 		if !f.pos.LogIntact {
@@ -184,7 +190,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
 			Reason: fmt.Sprintf("digest mismatch at %v: this server's tree differs from the quorum's, whose digest is %x", m.Zxid, m.Value)})
 	case *peermsg.TenureHistory:
-		return append(out, SetEpochHistory{m.History})
+		f.leaderHistory, f.historyUnstored = m.History, true
 	case *peermsg.LogDiverged:
 		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
@@ -313,7 +319,17 @@ func (f *Follower) onPropose(m *peermsg.Propose, out []Effect) []Effect {
 	}
 	f.last = last
 	f.tail = append(f.tail, b)
-	return f.commit(m.Committed, append(out, Append{b}))
+	return f.commit(m.Committed, append(f.storeHistory(out), Append{b}))
+}
+
+// storeHistory persists the leader's tenure history, before this server logs a record or enters an epoch under it. If a
+// snapshot follows the history instead, the history is stored only with that snapshot: the present log may not match it.
+func (f *Follower) storeHistory(out []Effect) []Effect {
+	if !f.historyUnstored {
+		return out
+	}
+	f.historyUnstored = false
+	return append(out, SetEpochHistory{f.leaderHistory})
 }
 
 // follows reports whether next may directly follow last in a log: it is the next zxid, or the first of a later epoch.

@@ -115,6 +115,10 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 // lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of
 // the learner are uncommitted.
 func (p *pipeline) lastCommon(n *learner) wire.Zxid {
+	// Imported data have no commit point, and the leader's log may no longer reach back to them.
+	if last := n.info.LastZxid; n.hasUnverifiedImport() && continuesFrom(p.history, last) && !p.history.DivergesAt(n.history, last.Epoch()) {
+		return last
+	}
 	ends := slices.DeleteFunc(slices.Clone(n.info.EpochEnds), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
 	return common(p.ends, ends, n.info.CommittedZxid)
 }

@@ -20,6 +20,8 @@ type IncomingSnapshot interface {
 	// QuarantineOldData makes Finish move the current data to a quarantine directory instead of deleting it, and
 	// returns that directory.
 	QuarantineOldData() (dir string, err error)
+	// SetHistory sets the tenure history that Finish stores with the snapshot.
+	SetHistory(peermsg.History)
 	// Finish installs the snapshot for the next start. The current data must not be written to afterwards.
 	Finish() error
 	// Abort deletes the chunks stored so far.
@@ -37,6 +39,7 @@ const progressEvery = 5 * time.Second
 type receiving struct {
 	zxid     wire.Zxid
 	digest   uint64
+	history  peermsg.History
 	total    uint64
 	got      uint64
 	reported time.Time
@@ -53,7 +56,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 	}
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
-	r := &receiving{zxid: m.Zxid, digest: m.Digest, total: m.Bytes, reported: time.Now(), keep: f.forked || f.o.Position.MayHoldOnlyCopy(), insist: f.forked || f.o.Position.WasStandalone(),
+	r := &receiving{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), total: m.Bytes, reported: time.Now(), keep: f.forked || f.o.Position.MayHoldOnlyCopy(), insist: f.forked || f.o.Position.WasStandalone(),
 		chunks: make(chan *peermsg.SnapshotChunk, chunksWaiting)}
 	f.receiving = r
 	self, root := c.Self(), c.ActorSystem().Root
@@ -67,6 +70,7 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 		tell(&stored{err: err})
 		return
 	}
+	in.SetHistory(r.history)
 	if r.keep {
 		if err := f.keep(in, r.insist); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot

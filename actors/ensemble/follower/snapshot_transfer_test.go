@@ -17,6 +17,7 @@ type fakeIncoming struct {
 
 func (i *fakeIncoming) Put([]byte) error                   { i.put++; return i.err }
 func (i *fakeIncoming) QuarantineOldData() (string, error) { return "", i.unkept }
+func (i *fakeIncoming) SetHistory(peermsg.History)         {}
 func (i *fakeIncoming) Finish() error                      { i.finished++; return nil }
 func (i *fakeIncoming) Abort() error                       { i.aborted++; return nil }
 

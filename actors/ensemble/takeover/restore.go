@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/restore"
 	"troupe/persistence"
 	"troupe/wire"
 )
@@ -50,8 +51,12 @@ func (r *RestoredTree) finish(cfg *config.Config) (t *znode.Tree, current wire.E
 // Store stores the tree in data directories that have no data.
 func (r *RestoredTree) Store(cfg *config.Config, o persistence.Options) (*znode.Tree, error) {
 	t, current := r.finish(cfg)
+	history := standaloneHistory(cfg, current)
+	if cfg.Ensemble() {
+		history = restore.History(current)
+	}
 	return t, persistence.Import(cfg.DataDir, cfg.DataLogDir, o,
-		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current, History: standaloneHistory(cfg, current), UnverifiedImport: true})
+		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current, History: history, UnverifiedImport: true})
 }
 
 // Replace stores the restored tree in new directories while a standalone server keeps serving from its current ones.
