@@ -63,6 +63,15 @@ func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 	}
 }
 
+func TestLocate_NewMemberWithOldSnapshotFindsMovedPeers(t *testing.T) {
+	own := changed(member(4, "d:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" })
+	moved := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Membership = "server.2=x:1:3888;2181\nserver.4=d:1:3888;2181\n" })
+	got := Locate(*own, []Peer{{ID: 2, ConfiguredAddress: "zk2:2888", DialedAddress: "zk2:2888"}}, []Probe{answer("x:1", moved)})
+	if len(got) != 1 || got[0].Address != "x:1" {
+		t.Errorf("Locate = %+v, want server 2 at x:1", got)
+	}
+}
+
 func TestAdvertisedAddress_NeedsTheSameClusterID(t *testing.T) {
 	for cluster, want := range map[string]string{"a": "x:1", "b": "", "": ""} {
 		if got := AdvertisedAddress(*member(1, "a:1"), *changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = cluster })); got != want {

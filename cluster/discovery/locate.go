@@ -85,6 +85,9 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {
 		listed := listedAt(own.Membership, id)
+		if listed == "" && id == own.ID { // this server has installed a snapshot from before it joined
+			listed = membership.QuorumAddress(own.ServerLine)
+		}
 		return listed != "" && listed == listedAt(c.Membership, id)
 	})
 }
