@@ -53,7 +53,7 @@ var shownBy = map[Mutation]Options{
 	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, Mistake{RunStandalone, 2, true}),
 	DialOnlyConfiguredAddress:        mistake(SelfManaged, Mistake{MoveAllServers, 0, false}),
 	RestoreDropsID:                   mistake(SelfManaged, Mistake{RestoreAllServers, 0, false}),
-	RestoreKeepsNoHistory:            {Seed: 8569, Scenario: OperatorMistakes, Plan: &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
+	RestoreKeepsNoHistory:            {Seed: 1, Scenario: OperatorMistakes, Plan: &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
 	TrustEqualZxids:                  mistake(FromStandalone),
 	DiscardDivergedData:              {Seed: 1, Scenario: OperatorMistakes, Plan: &Plan{Setup: FromStandalone, Servers: 3}},
 }
