@@ -108,7 +108,7 @@ func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 
 func (l *Link) refuse(g *gotHello, err error) {
 	if !l.up {
-		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, err))
+		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Network.o.Self, err))
 	}
 	if l.refusals.isNew(err.Error()) {
 		l.log.Warn().Str("code", "peer_rejected").Stringer("from", g.in.conn).Err(err).Msg("rejected a server's handshake; the connection will be retried")
@@ -234,7 +234,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 		if l.o.OnNotMember != nil && refusal.unlisted() {
 			l.o.OnNotMember(c)
 		}
-		l.peerConn.setLastError(reason.RefusedByPeer.Format(l.o.Peer, refusal))
+		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Peer, refusal))
 		if l.refused.isNew(why.Error()) {
 			l.log.Warn().Str("code", "rejected_by_peer").Str("address", l.o.Network.address(l.o.Peer)).Err(why).Msg("a server rejected this server's handshake; the connection will be retried")
 		}

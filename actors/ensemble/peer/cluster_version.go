@@ -45,7 +45,7 @@ func (p *Peer) onRaised(c actor.Context, m *role.ClusterVersionChanged) {
 // onSettings records the settings from another server's Hello, and updates the leader's record flags.
 func (p *Peer) onSettings(c actor.Context, m *up) {
 	was := p.flags()
-	p.checksACLs[m.peer], p.imported[m.peer] = m.checksACLs, m.imported
+	p.checksACLs[m.peer] = m.checksACLs
 	if now := p.flags(); now != was && p.leads() {
 		c.Send(p.role, &leader.SetRecordFlags{Flags: now})
 	}

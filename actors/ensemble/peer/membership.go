@@ -26,8 +26,6 @@ type Ensemble interface {
 	ApplyMembership(list string, version wire.Zxid)
 	// SetNonMemberAddress sets the address of a server that is not in the membership.
 	SetNonMemberAddress(id wire.ServerID, address string)
-	// HasOnlyImportedData reports whether this server holds only restored or imported data.
-	HasOnlyImportedData() bool
 	// UnreachableReason returns why a server is unreachable and how to fix it, or "" if the cause is unknown.
 	UnreachableReason(wire.ServerID) string
 	// ForgetAddress deletes the address of a server whose link has ended.

@@ -35,7 +35,6 @@ type (
 		peer           wire.ServerID
 		clusterVersion uint8 // the highest cluster version that the other server supports
 		checksACLs     bool  // the other server is configured to check ACLs
-		imported       bool  // the other server holds only restored or imported data
 	}
 	// down says that the link to another server is disconnected.
 	down struct {

@@ -119,8 +119,9 @@ func (h host) Leave() {
 
 // NeedsOperator implements node.Host.
 func (h host) NeedsOperator(why string) {
-	h.o.Logger.Error().Str("code", reason.DigestMismatch.Code()).Str("why", why).Msg(reason.DigestMismatch.Format())
-	h.c.Send(h.c.Parent(), &Unavailable{Why: reason.DigestMismatch.New()})
+	mismatch := reason.DigestMismatch.New("the servers' trees differ, and no majority has the same one")
+	h.o.Logger.Error().Str("code", mismatch.Code).Str("why", why).Msg(mismatch.Text)
+	h.c.Send(h.c.Parent(), &Unavailable{Why: mismatch})
 }
 
 // Halt implements node.Host.

@@ -55,7 +55,6 @@ type Peer struct {
 	reachable         map[wire.ServerID]bool
 	clusterVersions   map[wire.ServerID]uint8 // the highest cluster version that each reachable server supports
 	checksACLs        map[wire.ServerID]bool  // whether each server checks ACLs, according to its last Hello
-	imported          map[wire.ServerID]bool  // servers that hold only restored or imported data
 	elector           *actor.PID
 	role              *actor.PID
 	has               peermsg.LogPosition // this server's log position when it started serving
@@ -74,7 +73,7 @@ type Peer struct {
 func New(o Options) *Peer {
 	o.Node.Self, o.Node.ReadOnlyDelay = o.Self, o.ReadOnlyOptions.LeaderlessDelay
 	p := &Peer{o: o, links: make(map[wire.ServerID]*actor.PID), senders: &role.Senders{},
-		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool), imported: make(map[wire.ServerID]bool),
+		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool),
 		standaloneMembers: make(map[wire.ServerID]time.Time),
 		bootstrapState:    newBootstrapState(), node: node.New(o.Node)}
 	p.position.Resume(o.CarryOver)
@@ -188,7 +187,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	o.OnUp = func(_ actor.Context, h peermsg.Hello) {
 		clusterVersion.Store(uint32(h.ClusterVersions.High))
 		hello.Store(&h)
-		tell(&up{id, h.ClusterVersions.High, config.ChecksACLs(h.Settings), h.Imported})
+		tell(&up{id, h.ClusterVersions.High, config.ChecksACLs(h.Settings)})
 	}
 	losses := new(atomic.Int32)
 	o.OnDown = func(actor.Context, error) { tell(p.lost(root, id, losses)) }

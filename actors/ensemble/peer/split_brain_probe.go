@@ -12,7 +12,6 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
-	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -97,14 +96,11 @@ func (p *Peer) explain(d node.Diagnosis) health.Reason {
 	case node.NoQuorum:
 		return p.because(reason.NoQuorum, d.Unreachable...)
 	case node.QuorumDataLost:
-		if imported := except(d.EmptyVoters, func(id wire.ServerID) bool { return !p.isImported(id) }); len(imported) > 0 {
-			return reason.PartialRestore.New(numbers(imported), numbers(d.IntactVoters))
-		}
 		return reason.QuorumDataLost.New()
 	case node.StandaloneDiffers:
-		return reason.StandaloneMismatch.New(d.Peer)
+		return reason.DigestMismatch.New(fmt.Sprintf("this server and server %d each ran standalone, and their data differ", d.Peer))
 	case node.StandaloneRejected:
-		return reason.HasStandaloneData.New(fmt.Sprint("server ", d.Peer))
+		return reason.ClusterIDMismatch.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone)
 	case node.LogsDiverged:
 		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:

@@ -3,7 +3,6 @@ package peer
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -89,22 +88,9 @@ func (o *unavailability) String() string {
 	return fmt.Sprintf("%s (%s)", o.why.Text, strings.Join(details, "; "))
 }
 
-// isImported reports whether a server holds only restored or imported data.
-func (p *Peer) isImported(id wire.ServerID) bool {
-	if id == p.o.Self {
-		return p.o.Ensemble != nil && p.o.Ensemble.HasOnlyImportedData()
-	}
-	return p.imported[id]
-}
-
 // numbers formats server ids, separated by spaces.
 func numbers(ids []wire.ServerID) string {
 	return strings.Trim(fmt.Sprint(role.ServerIDsForLog(ids)), "[]")
-}
-
-// except returns the ids for which drop is false.
-func except(ids []wire.ServerID, drop func(wire.ServerID) bool) []wire.ServerID {
-	return slices.DeleteFunc(slices.Clone(ids), drop)
 }
 
 // because returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has

@@ -44,11 +44,8 @@ func (e troubled) DataConflict(id wire.ServerID) health.Reason { return e.confli
 // UnreachableReason implements Ensemble.
 func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerDown.Format(id, "a:1") }
 
-// HasOnlyImportedData implements Ensemble.
-func (troubled) HasOnlyImportedData() bool { return false }
-
-// TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, after a
-// partial restore, which servers were restored.
+// TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, once they have
+// answered, that they have lost their data.
 func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
@@ -60,10 +57,9 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 	}
 	for id := range wire.ServerID(2) {
 		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
-		p.imported[2+id] = true
 	}
-	if got := p.unavailability().why; got != reason.PartialRestore.New("2 3", "1") {
-		t.Errorf("got reason %q, want PartialRestore for servers 2 and 3", got)
+	if got := p.unavailability().why; got != reason.QuorumDataLost.New() {
+		t.Errorf("reason = %v, want quorum_data_lost", got)
 	}
 }
 

@@ -26,17 +26,13 @@ const (
 	PeerDown
 	// PeerTimeout says that a server's address does not answer.
 	PeerTimeout
-	// PeerRefused says that this server refuses another one, and RefusedByPeer the reverse. The arguments are the other
-	// server's id and the cause.
+	// PeerRefused says that the handshake with a server was rejected. The arguments are that server's id, the id of the
+	// server that has rejected it, and the cause.
 	PeerRefused
-	RefusedByPeer
 	// PeerUnreachable says that a server is unreachable for any other cause.
 	PeerUnreachable
 	// NotAMember says that this server has left or was removed. It may still serve clients.
 	NotAMember
-	// PartialRestore says that only some voters were restored from a backup. The format arguments are the ids of the
-	// restored voters and the ids of the others.
-	PartialRestore
 	// RestoreConflict says that a server restored from a backup and another server reject each other. The format
 	// argument describes the data of each, and the remedy.
 	RestoreConflict
@@ -56,7 +52,8 @@ const (
 	LogDiverged
 	// DivergedWithoutQuorum says that this server and another have committed different writes, and that there is no quorum without one of the two.
 	DivergedWithoutQuorum
-	// DigestMismatch says that the servers' trees differ, and that no quorum has the same one.
+	// DigestMismatch says that the servers' trees differ, so that an operator has to choose one. The argument says how
+	// that was detected.
 	DigestMismatch
 	// TakeoverSourceUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
 	// that it replicates. The format argument lists the errors for that ensemble's servers.
@@ -83,8 +80,8 @@ const (
 	// StandaloneMember warns that another member runs as a standalone server (split brain). This server still serves
 	// clients.
 	StandaloneMember
-	// ClusterIDMismatch says that two servers have data from different ensembles. The format arguments are the id and a
-	// data summary of each server. A server that is serving comes first.
+	// ClusterIDMismatch says that two servers have data from different ensembles. The arguments name each server and
+	// describe its data. A server that is serving comes first.
 	ClusterIDMismatch
 	// Starting says that the server is starting up and has no more specific reason yet.
 	Starting
@@ -110,9 +107,6 @@ const (
 	// StandalonePeerHasData says that a discovered server has standalone data and is not in an ensemble yet. The format
 	// argument is its address.
 	StandalonePeerHasData
-	// HasStandaloneData says that this server has standalone data, while another server belongs to an ensemble with
-	// different data. The format argument identifies the other server.
-	HasStandaloneData
 	// MembersUnreachable says that an ensemble exists, but none of its servers answers. The argument lists their
 	// addresses.
 	MembersUnreachable
@@ -139,9 +133,6 @@ const (
 	// ProbingForEnsemble says that this server is waiting for probes from members of an existing ensemble, before it
 	// bootstraps a new one or leads as the sole voter.
 	ProbingForEnsemble
-	// StandaloneMismatch says that this server and another one each ran standalone, and that their data differ. The
-	// format argument is the other server's id.
-	StandaloneMismatch
 	// StartAsFollower says that this server is empty and must not bootstrap an ensemble.
 	StartAsFollower
 	// DiskDamaged says that this server's files are damaged. The arguments are the damage, and why the repair waits.
@@ -152,6 +143,9 @@ const (
 	kinds
 )
 
+// FormerlyStandalone describes this server in a ClusterIDMismatch, if its data are from running standalone.
+const FormerlyStandalone = "this server (which ran standalone)"
+
 // entry is a reason's code and sentence: the cause and, if there is one, the remedy. Both are format strings with %v
 // verbs. Scripts and alerts depend on codes, so a released code never changes. Several reasons may share a code.
 type entry struct{ code, cause, remedy string }
@@ -161,14 +155,11 @@ var table = [kinds]entry{
 	PeerUnresolved:  {"peer_unresolved", "server %v: host name %v does not resolve", "correct its address or the DNS record"},
 	PeerDown:        {"peer_down", "server %v: connection refused at %v", "start it, or correct its address"},
 	PeerTimeout:     {"peer_unreachable", "server %v: %v does not answer", "start its machine, or check the network and its firewalls"},
-	PeerRefused:     {"peer_refused", "server %v: rejected by this server: %v", ""},
-	RefusedByPeer:   {"peer_refused", "server %v: it rejects this server: %v", ""},
+	PeerRefused:     {"peer_refused", "server %v: the link is rejected by server %v: %v", ""},
 	PeerUnreachable: {"peer_unreachable", "server %v: %v", ""},
 	NotAMember: {"not_a_member", "this server is not a member of the ensemble",
 		"stop it; to make it a member, run 'troupe ensemble add' or, with ensemble.servers, " +
 			"move the directory troupe in its dataDir and dataLogDir to a safe place and restart it"},
-	PartialRestore: {"partial_restore", "partial restore: voters %v have only restored or imported data, and voters %v have live data",
-		"to use the backup, stop all servers and restore it on each; to keep the live data, set trustEmptyServers=true on the restored servers for one start"},
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
 		"the empty ones may have lost acknowledged writes: start the other voters or, if their data are permanently lost, " +
@@ -185,7 +176,7 @@ var table = [kinds]entry{
 			"see Diverged logs in 'troupe help recovery'"},
 	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and a quorum needs both",
 		"start the other voters, or see Diverged logs in 'troupe help recovery'"},
-	DigestMismatch: {"digest_mismatch", "digest mismatch: the servers' trees differ, and no majority has the same one",
+	DigestMismatch: {"digest_mismatch", "digest mismatch: %v; nothing is deleted",
 		"choose the data to keep; stop all servers, " +
 			"move the directory troupe in the dataDir and dataLogDir of the other servers to a safe place, " +
 			"set trustEmptyServers=true on those for one start, and start all servers"},
@@ -206,7 +197,7 @@ var table = [kinds]entry{
 		"start that server; if it has data, nothing is deleted, and both sides report the conflict"},
 	StandaloneMember: {"split_brain", "split brain: server %v runs standalone, so its clients do not see this ensemble's data",
 		"stop it, and start it with the membership configuration of this server"},
-	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: server %v (%v) and server %v (%v) have data of different ensembles; nothing is deleted",
+	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
 		"to keep the data of the first, stop the servers of the second ensemble, " +
 			"move the directory troupe in their dataDir and dataLogDir to a safe place, and start them; to keep the data of the second, " +
 			"do the same on all servers of the first ensemble, and set trustEmptyServers=true on them for one start"},
@@ -224,9 +215,6 @@ var table = [kinds]entry{
 	StandalonePeerHasData: {"peer_has_data", "%v has standalone data, and is in no ensemble yet",
 		"start it with the same ensemble.servers; if this server has data too, choose the data to keep, " +
 			"move the directory troupe in the dataDir and dataLogDir of the other server to a safe place, and restart that server"},
-	HasStandaloneData: {"cluster_id_mismatch", "this server has data of its own, and %v belongs to an ensemble with other data; nothing is deleted",
-		"to join that ensemble, move the directory troupe in this server's dataDir and dataLogDir to a safe place, and restart it; " +
-			"to keep this server's data, do the same on all servers of that ensemble instead"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
 		"start them, or add their addresses to ensemble.servers; this server never bootstraps another ensemble; " +
 			"if all members are permanently lost, see All members are lost in 'troupe help self-managed'"},
@@ -249,9 +237,6 @@ var table = [kinds]entry{
 		"start the other members; this server then catches up with their leader; if they are permanently lost, restart this server; if it is their only voter, " +
 			"see A majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server checks whether it belongs to an ensemble that is already running", ""},
-	StandaloneMismatch: {"digest_mismatch", "this server and server %v each ran standalone, and their data differ; nothing is deleted",
-		"keep the data of one server: stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, " +
-			"and set trustEmptyServers=true on them for one start"},
 	StartAsFollower: {"join_only", "this server is empty and starts as a follower, so it does not bootstrap an ensemble",
 		"add it to the running ensemble, or, for a new ensemble, remove startAsFollower (start_as_follower) on one server"},
 	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once a healthy quorum confirms that it does not need this server: %v",

@@ -193,7 +193,7 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 	case bootstrap.JoinPending:
 		return reason.JoinPending.New(who, cmp.Or(w.Detail, "the request has just been sent"))
 	case bootstrap.HasStandaloneData:
-		return reason.HasStandaloneData.New(who)
+		return reason.ClusterIDMismatch.New(who, reason.FormerlyStandalone)
 	case bootstrap.OnlyObserverHasData:
 		return reason.OnlyObserverHasData.New(who)
 	case bootstrap.RestoreConflict:

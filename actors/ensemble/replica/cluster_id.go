@@ -46,7 +46,7 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first
 	}
-	return reason.ClusterIDMismatch.New(first.Server, describeHello(first), second.Server, describeHello(second))
+	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {
@@ -60,10 +60,10 @@ func describeHello(h peermsg.Hello) string {
 		state = "not serving"
 	}
 	if h.StoredData.LastZxid == 0 {
-		return state
+		return fmt.Sprintf("server %d (%s)", h.Server, state)
 	}
 	if h.StoredData.LastWriteTime != 0 {
 		written = time.UnixMilli(h.StoredData.LastWriteTime).UTC().Format(time.RFC3339)
 	}
-	return fmt.Sprintf("%s, %d znodes, zxid %v, last write %s", state, h.StoredData.Znodes, h.StoredData.LastZxid, written)
+	return fmt.Sprintf("server %d (%s, %d znodes, zxid %v, last write %s)", h.Server, state, h.StoredData.Znodes, h.StoredData.LastZxid, written)
 }

@@ -156,8 +156,8 @@ func (e *ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 	e.r.o.Network.SetServer(id, address)
 }
 
-// HasOnlyImportedData implements peer.Ensemble.
-func (e *ensemble) HasOnlyImportedData() bool {
+// hasOnlyImportedData reports whether this server holds only restored or imported data.
+func (e *ensemble) hasOnlyImportedData() bool {
 	last := end(e.m.log)
 	return last != 0 && uint64(last) == e.origin.Load()
 }
@@ -178,7 +178,7 @@ func (e *ensemble) LinkOptions(id wire.ServerID) link.Options {
 	return link.Options{Network: e.r.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.r.o.Log,
 		Hello: func() peermsg.Hello {
 			h := e.identity()
-			h.ProcessID, h.Address, h.Imported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.HasOnlyImportedData(), !cfg.Gather.Enabled()
+			h.ProcessID, h.Address, h.Imported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.hasOnlyImportedData(), !cfg.Gather.Enabled()
 			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
 			h.RecordVersions, h.ClusterVersions = peermsg.VersionRange{Low: 1, High: 1}, peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.

@@ -92,7 +92,7 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 func (e *ensemble) nodeInfo() peermsg.NodeInfo {
 	cfg, list := e.r.o.Config, e.list.Load()
 	c := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID, IsMember: true, ID: cfg.MyID, ClusterID: e.m.log.ClusterID(), Membership: list.String(), InitialCluster: e.stored.InitialCluster,
-		Imported: e.HasOnlyImportedData(), Restore: e.restored.point}
+		Imported: e.hasOnlyImportedData(), Restore: e.restored.point}
 	if w := e.pendingRequest.Load(); w != nil {
 		c.Request = *w
 	}
