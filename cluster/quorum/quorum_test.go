@@ -36,7 +36,7 @@ func TestMajority_MatchesBruteForce(t *testing.T) {
 			}
 		}
 		if got := m.IsQuorum(votes); got != (2*yes > n) {
-			t.Fatalf("IsQuorum with %d of %d votes = %v", yes, n, got)
+			t.Fatalf("IsQuorum with %d of %d votes = %v, want %v", yes, n, got, !got)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 		{[]peermsg.LogPosition{copied, imported, lostLog}, false, true}, {[]peermsg.LogPosition{damaged, damaged, damaged}, false, false},
 		{[]peermsg.LogPosition{damaged, lostLog}, false, false}, {[]peermsg.LogPosition{damaged, imported}, false, false}} {
 		if some, all := MayBootstrap(false, c.servers...), MayBootstrap(true, c.servers...); some != c.some || all != c.allThere {
-			t.Errorf("%+v: MayBootstrap = %v, and %v if all voters are present", c.servers, some, all)
+			t.Errorf("%+v: MayBootstrap = %v, and %v if all voters are present; want %v and %v", c.servers, some, all, c.some, c.allThere)
 		}
 	}
 }

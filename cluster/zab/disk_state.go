@@ -25,9 +25,9 @@ func (d *DiskState) ResetEpochs() {
 	d.CurrentEpoch, d.History, d.ClusterID, d.LogIntact = 0, nil, "", false
 }
 
-// PredatedBy reports whether another server's data, which has the given cluster id, suggests that this server lost its
-// own. That is so if this log is empty and the data is not from the ensemble whose epochs this server has entered
-// since.
+// PredatedBy reports whether another server's data, which has the given cluster id, is older than this server's
+// ensemble. That suggests that this server has lost its own data. It is the case if this server's log is empty and the
+// other data does not come from the ensemble that this server has joined since.
 func (d *DiskState) PredatedBy(ensemble string) bool {
 	return d.LastZxid == 0 && (ensemble == "" || ensemble != d.ClusterID)
 }

@@ -34,12 +34,14 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 	}
 	n.cursor = s.pipeline.lastCommon(n)
 	n.excess = n.cursor < n.info.LastZxid
-	stuck := n.excess && n.info.NeedSnapshot && n.info.CommittedZxid == 0 // its imported tree reflects records that the leader lacks, which truncation cannot undo
+	// The learner's imported tree includes records that the leader lacks, which truncating its log cannot undo.
+	stuck := n.excess && n.info.NeedSnapshot && n.info.CommittedZxid == 0
 	if (stuck || !n.voter) && s.phase < broadcasting {
 		return out
 	}
 	n.differs = n.info.NeedSnapshot
-	out = s.pipeline.seal(out) // the pending batch may contain what this learner has to acknowledge
+	// Flush the pending batch, so that the sync point is a record that can be sent to the learner.
+	out = s.pipeline.seal(out)
 	n.stage, n.syncPoint, n.enters, n.answered = syncing, s.pipeline.proposed, s.epoch, s.now
 	if !n.voter {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
@@ -91,7 +93,8 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 	}
 	for _, n := range s.learners {
 		if n.stage == synced && s.counts(n) {
-			n.lostLog = false // it counted towards the quorum, which is only possible at bootstrap
+			// A learner that may have lost its log counts only at bootstrap, when there is nothing to lose.
+			n.lostLog = false
 		}
 	}
 	s.phase, s.pipeline.committed = broadcasting, s.pos.LastZxid
@@ -163,7 +166,7 @@ func (s *synchronizer) onLogIntact(out []Effect) []Effect {
 func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
 	switch {
 	case n.lostLog:
-		return out // until a quorum has verified this leader: see onLeadershipConfirmed
+		return out // wait until a quorum has confirmed this leader, which calls onLeadershipConfirmed
 	case n.differs:
 		return s.sendSnapshot(n, out)
 	}

@@ -21,9 +21,9 @@ func (i *fakeIncoming) SetHistory(peermsg.History)         {}
 func (i *fakeIncoming) Finish() error                      { i.finished++; return nil }
 func (i *fakeIncoming) Abort() error                       { i.aborted++; return nil }
 
-// TestStore_DiscardsSnapshotThatCompletesAfterTheRoleEnds: a snapshot whose last chunk arrives after the role has ended is deleted. By then the server
-// may have acknowledged transactions that the snapshot lacks.
-func TestStore_DiscardsSnapshotThatCompletesAfterTheRoleEnds(t *testing.T) {
+// TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops: a snapshot whose last chunk arrives after the role has
+// ended is deleted. By then the server may have acknowledged transactions that the snapshot lacks.
+func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) {
 	for name, err := range map[string]error{"complete": nil, "the disk is full": errors.New("full")} {
 		in := &fakeIncoming{err: err}
 		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}

@@ -117,11 +117,11 @@ type (
 	Fence struct{ Reason string }
 )
 
-// Messages to the replica.
+// Messages to the parent, the replica actor.
 type (
 	// Unavailable says why this server is unavailable. It is repeated until the server serves.
 	Unavailable struct{ Why health.Reason }
-	// Serving says that Role is ready to serve clients.
+	// Serving says that this server's leader or follower actor, Role, is ready to serve clients.
 	Serving struct {
 		Role   *actor.PID
 		Leader sessions.LeaderInfo
@@ -130,6 +130,6 @@ type (
 	Suspended struct{}
 	// RestartFromSnapshot asks the replica to stop all actors, call Finish to install a new snapshot, and restart from it.
 	RestartFromSnapshot struct{ Finish func() error }
-	// Stopped answers Shutdown.
+	// Stopped reports that a graceful Shutdown is complete.
 	Stopped struct{}
 )

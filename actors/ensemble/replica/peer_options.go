@@ -36,7 +36,8 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	cfg := r.o.Config
 	self, counters := cfg.MyID, &r.o.Metrics.Ensemble
 	var others peer.Ensemble
-	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok { // none written since the process started, so report the one that was loaded
+	// No checkpoint was written since the process started, so report the one that was loaded.
+	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
 		saved, _ := m.state.Applied()
 		r.o.Metrics.Checkpoint.RecordWritten(saved, time.Now())
 	}
@@ -45,7 +46,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	if r.servers != nil {
 		others, servers = r.servers, r.servers.list.Load().Quorum()
 	} else {
-		self = max(self, 1) // session ids contain this number, which is 1 for Apache ZooKeeper's standalone servers, too
+		self = max(self, 1) // the id is part of session ids, and a standalone Apache ZooKeeper uses 1 too
 		servers.Voters = []wire.ServerID{self}
 	}
 	gauge := &memory.PressureGauge{FullPercent: cfg.MemoryFullAt, SoftLimit: cfg.Keeper.MemorySoftLimit, Log: r.o.Log}
