@@ -13,7 +13,7 @@ import (
 // preempts such a thread at once, whereas one with the highest nice value keeps its CPU until its time slice ends.
 func setIdlePriority(pid int) error {
 	done := make(map[int]bool)
-	for again := true; again; { // a thread that is not done yet may start another
+	for again := true; again; { // repeat, because a thread that still had its old policy may have started another
 		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		if err != nil {
 			return err

@@ -22,8 +22,8 @@ import (
 // fillsOffline reports whether fill writes the servers' files. Apache ZooKeeper is always filled by a client.
 func (w *Env) fillsOffline() bool { return w.OfflineFill && w.Target == load.Troupe }
 
-// fill grows a tree to n znodes on the given servers, which must be all that are running. An offline fill replaces their
-// data, and restarts them.
+// fill grows a tree to n znodes on the given servers, which must be all that are running. An offline fill replaces
+// their data, and restarts them.
 func (w *Env) fill(ctx context.Context, tree *loadgen.LargeTree, n int, all []*servers.Server) error {
 	if !w.fillsOffline() {
 		return tree.GrowTo(ctx, all[0].Addr, n)
@@ -56,7 +56,7 @@ func importTree(ctx context.Context, dataDir string, nodes iter.Seq2[string, []b
 	if err := os.RemoveAll(filepath.Join(dataDir, metadata.DirName)); err != nil {
 		return err
 	}
-	const epoch = 2 // the znodes are from the epoch before
+	const epoch = 2 // the checkpoint's epoch; its znodes get zxids of the previous epoch
 	c := &snapshot.Checkpoint{Zxid: wire.MakeZxid(epoch, 0), Digest: znode.New().Digest()}
 	c.Nodes = func(yield func(string, []byte) bool) {
 		packer, packed, zxid := schema.NewPacker(), []byte(nil), wire.MakeZxid(epoch-1, 0)

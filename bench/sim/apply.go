@@ -31,8 +31,8 @@ func (n *node) apply(r *schema.Record) {
 // reads are the opcodes of the simulated clients' read requests.
 var reads = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
 
-// applyInSlices applies every second record in minimal chunks, and answers waiting reads between the chunks. A real
-// server does that only for records that change many znodes.
+// applyInSlices applies records with an odd zxid incrementally, in minimal chunks, and answers waiting reads between
+// the chunks. A real server does that only for records that change many znodes.
 func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 	if r.Zxid%2 == 0 {
 		return n.responder.Apply(r)
@@ -87,7 +87,7 @@ func (n *node) transfer(f zab.SendSnapshot) {
 		s = n.disk.state
 	}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
-	n.w.summarize("server %d gets the whole state of server %d, at %v", f.Peer, n.id, s.zxid)
+	n.w.summarize("server %d gets a snapshot from server %d, at %v", f.Peer, n.id, s.zxid)
 	n.w.chain.states[f.JoinID] = s
 	n.send(f.Peer, &peermsg.SnapshotBegin{JoinID: f.JoinID, Zxid: s.zxid, Digest: s.tree.Digest()})
 	term, pieces := n.roleID, 1+n.w.rnd.IntN(5)

@@ -44,7 +44,7 @@ func (j *journal) behind(z wire.Zxid) int {
 	return sort.Search(len(j.entries), func(i int) bool { return j.entries[i].zxid > z })
 }
 
-// sumAt returns the sum at a zxid, or false if the log does not have that record.
+// sumAt returns the cumulative hash of the log up to zxid z, or false if the log does not have that record.
 func (j *journal) sumAt(z wire.Zxid) (uint64, bool) {
 	if i := j.behind(z); i > 0 && j.entries[i-1].zxid == z {
 		return j.entries[i-1].sum, true
@@ -68,7 +68,7 @@ func chainSum(before, hash uint64) uint64 {
 type operation struct {
 	kind       operationKind
 	entries    []entry
-	zxid       wire.Zxid // where the log is truncated, or, with entries, the last zxid known to be committed
+	zxid       wire.Zxid // for a truncation, the last zxid to keep; for an append, the last zxid known to be committed
 	epoch      wire.Epoch
 	ensemble   string
 	markIntact bool
@@ -91,7 +91,7 @@ const (
 type state struct {
 	tree  *znode.Tree
 	zxid  wire.Zxid
-	index int // position in the chain of committed records
+	index int // position in the global history of committed records
 	last  link
 }
 
@@ -109,7 +109,7 @@ type disk struct {
 	ensemble          string
 	history           peermsg.History
 	logIntact         bool
-	rules             []string // the persisted quorum rules: see quorum.Config.CountBy
+	rules             []string // the persisted rules (voters, groups and weights) by which quorums are counted
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
@@ -138,7 +138,7 @@ func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
 	for i := range b.Records {
 		e := &b.Entries[i]
 		if z := e.Zxid; z != last+1 && (z.Epoch() <= last.Epoch() || z.Counter() > 1) || b.Records[i].Zxid != z {
-			d.w.fail(Synchronization, "server %d: %v is logged after %v", d.n.id, z, last)
+			d.w.fail(Synchronization, "server %d: %v is appended out of order, after %v", d.n.id, z, last)
 		}
 		hash := xxhash.Sum64(e.Data)
 		last, sum = e.Zxid, chainSum(sum, hash)
@@ -155,7 +155,7 @@ func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
 
 func (d *disk) truncate(after wire.Zxid) {
 	if last, _ := d.image.last(); after < d.image.low || after > last {
-		d.w.fail(Synchronization, "server %d: its log (%v, %v] is truncated to %v", d.n.id, d.image.low, last, after)
+		d.w.fail(Synchronization, "server %d: its log (%v, %v] is truncated to %v, which is not in it", d.n.id, d.image.low, last, after)
 		return
 	}
 	d.image.entries = d.image.entries[:d.image.behind(after):d.image.behind(after)]
@@ -215,7 +215,7 @@ func (d *disk) do(o *operation) {
 			d.w.fail(OneLeader, "server %d: its current epoch goes back from %d to %d", d.n.id, d.current, o.epoch)
 		}
 		if last, _ := d.log.last(); last != 0 && last.Epoch() <= d.current && d.ensemble != "" && d.ensemble != o.ensemble && !d.endsMarked() {
-			d.w.fail(OneLeader, "server %d: of ensemble %s, it enters %s", d.n.id, d.ensemble, o.ensemble)
+			d.w.fail(OneLeader, "server %d belongs to ensemble %s, but enters an epoch of ensemble %s", d.n.id, d.ensemble, o.ensemble)
 		}
 		d.current, d.isCopy = o.epoch, false
 		if o.markIntact {

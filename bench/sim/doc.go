@@ -6,7 +6,7 @@
 // The model:
 //
 //	sim.go, net.go, disk.go            clock and event queue, links, disks with unsynced writes
-//	node.go, node_host.go, role.go     a server, and the drivers of its state machines
+//	node*.go, leader_follower.go       a server, and the drivers of its state machines
 //	apply.go, sessions.go, ...         its tree, sessions, local sessions and read-only mode
 //	bootstrap.go, autopilot.go, ...    its discovery, probes and membership
 //	client.go, conn.go                 client applications and their connections
@@ -25,7 +25,7 @@
 //	checks.go                          the list of invariants
 //	zab_properties.go                  Zab's properties
 //	history_checks.go                  durability, linearizability and sessions
-//	invariants.go                      the invariants under an operator's mistakes
+//	operator_invariants.go             the invariants under an operator's mistakes
 //
 // Once all faults have ended, there must be one leader, all trees must be equal, and no session or ephemeral znode of a
 // vanished client may remain.

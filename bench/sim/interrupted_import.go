@@ -12,7 +12,7 @@ import (
 // ImportPlan describes an ensemble that starts from imported data, and one failure during that start. The servers that
 // are left must serve the imported data without an operator.
 type ImportPlan struct {
-	WithData int  // the first WithData servers have the data; the others are empty
+	WithData int  // number of servers that start with the imported data; the others are empty
 	Backup   bool // the data come from a backup, not from Apache ZooKeeper's files with a verified digest
 	Late     bool // the last server starts only after the failure
 	// FailAfter is the number of disk writes, on all servers, after which the failure happens.
@@ -21,7 +21,7 @@ type ImportPlan struct {
 	Victim int
 }
 
-// PowerLoss is the ImportPlan.Victim for a power loss on all servers, which then restart.
+// PowerLoss, in place of a server index, makes all servers lose power and then restart.
 const PowerLoss = -1
 
 const (
@@ -52,7 +52,7 @@ func (w *world) planImport(members []*node) {
 	w.awaitImport(members)
 }
 
-// countDiskWrite causes the failure of an ImportPlan when its time has come.
+// countDiskWrite counts a synced disk write, and injects the planned failure once enough writes have happened.
 func (w *world) countDiskWrite() {
 	p := w.o.Import
 	if p == nil {

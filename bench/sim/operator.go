@@ -11,28 +11,28 @@ import (
 )
 
 // In the scenario OperatorMistakes, an operator makes mistakes, and then follows the remedies that unavailable servers
-// recommend. Several histories may exist at once, so the checks in invariants.go replace those that assume a single
-// one.
+// recommend. Several histories may exist at once, so separate invariants replace those that assume a single one.
 //
 //	form the ensemble -> mistakes -> the network heals -> 10 s -> check -> remedies, one at a time -> check
 
-// Setup is how the ensemble was formed.
+// Setup is the way in which the ensemble was formed before the operator's mistakes.
 type Setup int
 
 // The ways to form an ensemble.
 const (
-	Static         Setup = iota // server.N lines
-	SelfManaged                 // ensemble.servers, bootstrapped by all servers
+	Static         Setup = iota // configured with server.N lines
+	SelfManaged                 // configured with ensemble.servers, and bootstrapped by all servers together
 	GrownFromOne                // ensemble.servers and ensemble.size=1 on the first server; the others joined it
 	FromStandalone              // server.N lines on servers that have each run standalone
-	NumSetups                   // the number of setups
+	NumSetups
 )
 
 func (s Setup) String() string {
 	return [...]string{"static", "self-managed", "grown", "from standalone"}[s]
 }
 
-// Plan is what the operator does in a run.
+// Plan describes a run of the scenario OperatorMistakes: the initial ensemble, and the mistakes that the operator
+// makes.
 type Plan struct {
 	Setup    Setup
 	Servers  int
@@ -42,13 +42,13 @@ type Plan struct {
 // spares is the number of extra machines, for clones and for scaling up.
 const spares = 2
 
-// operating is the state of the operator scenario.
+// operating is the state of the scenario in which a simulated operator makes mistakes.
 type operating struct {
 	plan      Plan
 	snapshots map[*node][]disk // volume snapshots, oldest first
 	damaged   map[*node]bool   // servers that a mistake has taken out of the ensemble, or rolled back
 	separated bool             // some server could not find the ensemble, so that a split brain was possible
-	backup    *state           // taken before the first mistake
+	backup    *state           // a backup taken before the operator's first mistake
 	restoring []*node          // self-managed servers that have not served since a restore on empty disks
 	hostsUsed int              // number of new addresses handed out
 	ledger
@@ -122,7 +122,8 @@ func (w *world) configure(n *node) {
 	n.seeds, n.size, n.file = nil, w.plan.Servers, quorum.Config{Voters: w.voters}
 }
 
-// awaitEnsemble takes volume snapshots until the ensemble is complete, and for a while longer.
+// awaitEnsemble takes volume snapshots of the servers' disks until the ensemble has formed, and then schedules the
+// operator's mistakes.
 func (w *world) awaitEnsemble() {
 	members := w.nodes[:w.plan.Servers]
 	w.snapshotAll()
@@ -149,7 +150,7 @@ func (w *world) snapshotAll() {
 	}
 }
 
-// makeMistakes makes the remaining mistakes in sequence, and then lets the network heal.
+// makeMistakes carries out the operator's remaining mistakes in sequence, and then ends all partitions.
 func (w *world) makeMistakes(rest []Mistake) {
 	if len(rest) == 0 {
 		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
@@ -196,7 +197,7 @@ func (n *node) state() string {
 	case !n.alive:
 		return fmt.Sprintf("%s is stopped", n.address())
 	case n.bootstrapper != nil:
-		return fmt.Sprintf("%s is no member, and waits: %+v", n.address(), n.waiting)
+		return fmt.Sprintf("%s is not a member, and waits: %+v", n.address(), n.waiting)
 	case n.serving:
 		return fmt.Sprintf("%s is %v of %q, led by %d", n.address(), n, n.disk.ensemble, n.leaderID)
 	}

@@ -33,7 +33,7 @@ func mistakes(servers ...int) (all []Mistake) {
 	return all
 }
 
-func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
+func TestOperator_EnsembleSurvivesEverySingleOperatorError(t *testing.T) {
 	var sum Result
 	seed := 0
 	for setup := range FromStandalone {
@@ -62,10 +62,10 @@ func distinct(setup Setup, m Mistake) bool {
 	return true
 }
 
-// TestOperator_EveryPairOfMistakesIsSurvived runs pairs of operator mistakes against two servers: the first, which
-// bootstraps an ensemble that grows from one server, and the last, which usually leads otherwise. TROUPE_SIM_PAIRS=n
-// runs every nth pair, starting at TROUPE_SIM_FIRST.
-func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
+// TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors runs pairs of operator mistakes against two servers: the
+// first, which bootstraps an ensemble that grows from one server, and the last, which usually leads otherwise.
+// TROUPE_SIM_PAIRS=n runs every nth pair, starting at TROUPE_SIM_FIRST.
+func TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors(t *testing.T) {
 	every := number(t, "TROUPE_SIM_PAIRS", 29)
 	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)
 	for setup := range FromStandalone {
@@ -86,7 +86,7 @@ func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 	}
 }
 
-func TestOperator_RandomSequencesAreSurvived(t *testing.T) {
+func TestOperator_EnsembleSurvivesRandomOperatorErrors(t *testing.T) {
 	var sum Result
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_MISTAKES", 60); seed++ {
@@ -95,7 +95,7 @@ func TestOperator_RandomSequencesAreSurvived(t *testing.T) {
 	t.Logf("%+v", sum)
 }
 
-func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
+func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 	for name, c := range map[string]struct {
 		seed int
 		plan *Plan

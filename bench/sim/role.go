@@ -50,7 +50,7 @@ func (n *node) elect(e election.Event) {
 	}
 }
 
-// tell delivers a message of the elector, in order and after a short delay.
+// tell delivers a message from the leader election actor to the server, in order and after a short delay.
 func (n *node) tell(f func()) {
 	n.lastElectorMessageAt = max(n.lastElectorMessageAt, n.w.now+n.w.randUpTo(time.Millisecond))
 	n.after(n.lastElectorMessageAt-n.w.now, f)
@@ -191,7 +191,7 @@ func (n *node) pauseClients() {
 	})
 }
 
-// inherit stores the leader's tenure history, once the server has received it.
+// inherit persists the history of leaders and their epochs that the server has received from its leader.
 func (n *node) inherit(f zab.SetEpochHistory) {
 	n.w.interruptSync(n)
 	if n.maxVersion >= schema.ClusterVersionHistory {
@@ -217,7 +217,7 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest:
 		n.asked(from, q)
 		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks {
-			// Forwarded only helps learners with slow disks
+			// The hint that a learner forwarded the write affects only latency, and only if disks are slow.
 			n.step(zab.Forwarded{From: from})
 		}
 	case *peermsg.Ack:

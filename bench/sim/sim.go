@@ -15,14 +15,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// Options describe a run.
+// Options configure one simulation run.
 type Options struct {
 	Seed     uint64
 	Scenario Scenario
 	Mutation Mutation
 	Plan     *Plan       // for the scenario OperatorMistakes; nil for a random plan
-	Import   *ImportPlan // makes the servers of Plan start from imported data, in place of any mistakes
-	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
+	Import   *ImportPlan // if set, the servers start from imported data, and the operator makes no mistakes
+	// ScheduleWrites makes the leader pass writes through its fair scheduler, as it does under contention.
 	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace   func(line string)
@@ -36,7 +36,7 @@ type Result struct {
 	Commits, Replies                      int
 	SnapshotTransfers, EpochRollovers     int
 	ExpiredSessions, AbandonedConnections int
-	SimulatedTime                         time.Duration // simulated time
+	SimulatedTime                         time.Duration // how long the run lasted on the simulated clock
 	RecoveryTime                          time.Duration // from the end of all faults until all servers serve
 	Halted                                int           // 1 if the ensemble has halted on a digest mismatch
 	Queued                                int           // writes and syncs that the leader's fair scheduler queued
@@ -50,10 +50,10 @@ type Result struct {
 	FencedServers                         int           // servers that have lost a split brain
 	Unused                                int           // standalone servers whose data were moved aside because no client had written
 	DiskWrites                            int           // synced disk operations, counted only with Options.Import
-	Remedies                              int           // remedies that the operator carried out
-	NeedsManualRemedy                     int           // 1 if the run has ended at a remedy that the simulator cannot carry out
+	Remedies                              int           // repair steps that the simulated operator carried out
+	NeedsManualRemedy                     int           // 1 if the run ended at a repair step that the simulator does not model
 	ReadOnlySessions                      int           // sessions on read-only servers
-	LocalSessions, UpgradedSessions       int           // local sessions, and those of them that became global
+	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
 }
 
 // event is a function scheduled for a simulated time.
@@ -89,10 +89,10 @@ type world struct {
 	written           time.Duration   // when the last record was committed
 	interruptedLeader *node           // the next leader whose synchronization is interrupted: see planPartialSync
 	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
-	next              quorum.Config   // the servers in the new configuration files: see planFiles
+	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planFiles
 	apache            *apacheEnsemble // the Apache ZooKeeper ensemble of a takeover; nil if there is none
 	scaling
-	*operating // nil in other scenarios
+	*operating // state of the scenario OperatorMistakes; nil in other scenarios
 	finish     phase
 	failed     *Failure
 	result     Result
@@ -103,7 +103,7 @@ type params struct {
 	peerTimeout                   time.Duration
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
-	commitDelayMinWriters         int           // as in zab.Options
+	commitDelayMinWriters         int           // number of concurrent writers from which the leader delays commits to batch them
 	lag                           time.Duration // typical network latency between servers
 	disk                          time.Duration // typical fsync latency
 	think                         time.Duration // average time between a client's actions
@@ -138,14 +138,14 @@ func Run(o Options) (r Result, err error) {
 		w.result.Events++
 		e.do()
 		if w.operating != nil && w.now > 4*deadline {
-			w.fail(RemediesWork, "the run is not over in time: %s", w.describeAll())
+			w.fail(RemediesWork, "the run has not ended by its deadline: %s", w.describeAll())
 		} else if w.now > deadline && w.operating == nil {
-			w.fail(Progress, "the run is not over in time: %s", w.describe())
+			w.fail(Progress, "the run has not ended by its deadline: %s", w.describe())
 		}
 	}
 	w.result.SimulatedTime = w.now
 	if w.failed == nil && w.finish != done {
-		w.fail(Progress, "nothing happens any more: %s", w.describe())
+		w.fail(Progress, "the event queue is empty before the end of the run: %s", w.describe())
 	}
 	if w.failed != nil {
 		return w.result, w.failed

@@ -22,7 +22,7 @@ var systemZnodes = znode.New().Counts().Nodes
 func (n *node) options() lifecycle.Options {
 	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.Mutation.compareLineage}
 	if n.w.o.Mutation == LeadFromStaleSnapshot {
-		o.Reconfig = false // without reconfiguration, the server does not wait for probes first
+		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
 	if !n.standalone {
 		o.ProbeInterval = probeInterval
@@ -101,7 +101,8 @@ func (n *node) Discover() {
 	n.after(n.w.params.lag, func() { n.drive(n.machine.Discovered(n.LocalState(), n.discoveryAddresses())) })
 }
 
-// shakeHands exchanges the lineages of two servers that connect, and reports whether both accept the link.
+// shakeHands simulates the handshake of two servers, in which they compare the origin of their data. It reports whether
+// both accept the link.
 func shakeHands(a, b *node) bool {
 	if !a.member() || !b.member() {
 		return true
@@ -135,7 +136,7 @@ func (n *node) refuses(o *node) bool {
 		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.ends(), last)
 	}}
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
-	verdict, _ := handshake.CheckData(own, o.hello()) // the error only explains the verdict
+	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people
 	return verdict != handshake.Accepted
 }
 

@@ -17,7 +17,7 @@ func (w *world) planLoneConfig() {
 	w.healed = max(w.healed, back)
 	w.at(at, func() {
 		if len(n.disk.rules) > 0 { // the server has been part of a quorum
-			w.summarize("server %d is started with a list that has no other one", n.id)
+			w.summarize("server %d is started with a configuration that lists no other server", n.id)
 			w.startWith(n, quorum.Config{Voters: []wire.ServerID{n.id}})
 		}
 	})
@@ -44,14 +44,14 @@ func (n *node) refusesStandalone() bool {
 	list, _ := n.disk.state.tree.Membership()
 	for _, e := range n.disk.log.entries {
 		if e.record.Op == wire.OpChangeServers {
-			change, _ := schema.DecodeChangeServers(e.record.Body) // the simulator's leader has encoded it
+			change, _ := schema.DecodeChangeServers(e.record.Body) // cannot fail: the simulator's own leader encoded the record
 			list = change.NewMembership
 		}
 	}
 	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), Rules: n.disk.rules}
 	ok, _, err := stored.MayRunStandalone(n.id)
 	if err != nil {
-		n.w.fail(Soundness, "%v: the stored rules: %v", n, err)
+		n.w.fail(Soundness, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
 	return !ok
 }
