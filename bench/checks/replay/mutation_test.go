@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-// A falsification injects an error into a simulated round. It returns false if that error cannot occur in this round.
+// falsification injects an error into a simulated round. It returns false if that error cannot occur in this round.
 type falsification func(w *simulation, rng *rand.Rand) bool
 
 // falsifications are the injected errors, by name. They imitate servers that lose, partly apply, repeat or reorder
