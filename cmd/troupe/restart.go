@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/daemon"
 )
 
 const restartLong = `Stop the server of a zoo.cfg if it runs, and start one in the background. The
@@ -27,6 +30,10 @@ func newRestart() *cobra.Command {
 			}
 			if err := guard.check(cmd, &b.configFlag); err != nil {
 				return err
+			}
+			if unit := daemon.SystemdUnit(cfg.DataDir); unit != "" {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
+					"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), stopWait)
 			defer cancel()
