@@ -14,6 +14,7 @@ import (
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 )
 
@@ -86,7 +87,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 		return err
 	}
 	stopped, err := replica.ReadOffline(cfg, persistence.Options{}, problemLog(errs))
-	if err != nil {
+	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}
 	e, err := takeover.Export(dir, stopped.Tree, stopped.AcceptedEpoch, stopped.CurrentEpoch)

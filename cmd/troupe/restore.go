@@ -158,7 +158,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, held.Release()) }()
+	defer func() { err = errors.Join(err, datadir.ReturnToOwner(cfg), held.Release()) }()
 	done, err := backup.Restore(cfg, from, at, replace, problemLog(errs))
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 	"troupe/wire/client"
 )
@@ -62,6 +63,7 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 		if s, err = replica.ReadOffline(cfg, persistence.Options{}, o.Log); err == nil {
 			tree = s.Tree
 		}
+		err = errors.Join(err, datadir.ReturnToOwner(cfg))
 	} else if tree, err = takeover.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
 		err = errors.New("the directory has no server data")
 	}
