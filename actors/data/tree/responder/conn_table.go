@@ -43,6 +43,8 @@ type conn struct {
 	forKeeper  bool      // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
 	allCodes   bool      // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
 	listing    bool      // a read of many znodes is in progress, and later requests wait for it
+	ephemerals int32     // number of the session's ephemerals as of countedAt
+	countedAt  wire.Zxid
 	outgoing
 }
 
@@ -102,9 +104,14 @@ func (ct *connTable) flush(send func(watch.ConnID, any)) {
 	ct.messages = nil
 }
 
+// holdings returns the resources that a connection holds. It runs for every reply, so it recounts the ephemerals only
+// if the tree has changed.
 func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
+	if z := ct.tree.AppliedZxid(); z != cn.countedAt {
+		cn.ephemerals, cn.countedAt = int32(ct.tree.EphemeralCount(cn.session)), z
+	}
 	h.Watches, h.WatchBytes = ct.watches.CountFor(cn.id)
-	h.Ephemerals = ct.tree.EphemeralCount(cn.session)
+	h.Ephemerals = int(cn.ephemerals)
 	return h
 }
 
