@@ -67,8 +67,8 @@ func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 		answer int
 		most   cost
 	}{
-		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 18.5}},
-		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 35.5}},
+		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 15.5}},
+		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 32.9}},
 	} {
 		// Allocations are counted for the whole process, so background work can only add to them. The lowest count is
 		// therefore the most accurate.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 	"syscall"
 	"time"
 
@@ -112,22 +113,43 @@ func (o *outbox) try(b []byte) (n int, err error) {
 	if o.raw == nil {
 		return 0, nil
 	}
-	waitErr := o.raw.Write(func(fd uintptr) bool {
-		for n < len(b) && err == nil {
-			var m int
-			if m, err = syscall.Write(int(fd), b[n:]); m > 0 {
-				n += m
-			}
-			if errors.Is(err, syscall.EINTR) {
-				err = nil
-			}
-		}
-		return true
-	})
-	if errors.Is(err, syscall.EAGAIN) {
-		err = nil
-	}
+	w := writeAttempts.Get().(*writeAttempt)
+	w.rest = b
+	waitErr := o.raw.Write(w.run)
+	n, err = len(b)-len(w.rest), w.err
+	w.rest, w.err = nil, nil
+	writeAttempts.Put(w)
 	return n, errors.Join(err, waitErr)
+}
+
+// writeAttempt is the state of one non-blocking write. It is pooled, because a closure for syscall.RawConn.Write would
+// cost three allocations per reply.
+type writeAttempt struct {
+	rest []byte // the bytes that the socket has not accepted
+	err  error
+	run  func(fd uintptr) bool // the method value w.write
+}
+
+var writeAttempts = sync.Pool{New: func() any {
+	w := new(writeAttempt)
+	w.run = w.write
+	return w
+}}
+
+// write writes until the socket is full. It returns true, so that syscall.RawConn.Write does not wait.
+func (w *writeAttempt) write(fd uintptr) bool {
+	for len(w.rest) > 0 {
+		switch n, err := syscall.Write(int(fd), w.rest); {
+		case err == nil:
+			w.rest = w.rest[n:]
+		case errors.Is(err, syscall.EAGAIN):
+			return true
+		case !errors.Is(err, syscall.EINTR):
+			w.err = err
+			return true
+		}
+	}
+	return true
 }
 
 // drain starts a goroutine that writes b to the socket, and then sends SocketWritten to the actor.
