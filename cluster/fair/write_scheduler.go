@@ -32,14 +32,9 @@ type WriteScheduler[T any] struct {
 	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
 	resting    proposal[T]                    // a large write that still occupies the window after it was applied
 	restUntil  time.Duration
+	learners   applyLatencies
 	flushing   bool
 }
-
-// The window of writes in flight cannot throttle a single large write. So while other writes are waiting, a slow write
-// of at least heavyWrite cost units keeps occupying the window after the leader has applied it. This pause lasts
-// 1/restFraction of the write's latency, at most maxRest, and lets slower followers catch up. Otherwise their lag would
-// grow with each such write, and delay all of their clients.
-const heavyWrite, restFraction, maxRest = 1024, 4, 50 * time.Millisecond
 
 // Write describes consecutive writes of one session.
 type Write struct {
@@ -85,7 +80,7 @@ type proposal[T any] struct {
 // NewWriteScheduler returns the scheduler for one leadership.
 func NewWriteScheduler[T any]() *WriteScheduler[T] {
 	return &WriteScheduler[T]{queue: NewQueue[*queued[T]](Options{Limit: minWindow, Overcommit: true, Burst: 4 * minWindow}),
-		window: window{size: minWindow}, clients: make(map[Client]*writer[T]),
+		window: window{size: minWindow}, learners: make(applyLatencies), clients: make(map[Client]*writer[T]),
 		sessions: make(map[wire.SessionID]*writingSession[T]), origins: make(map[wire.ServerID][]*queued[T])}
 }
 
@@ -218,8 +213,9 @@ func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again ti
 	}
 	n := 0
 	for ; n < len(s.pipeline) && s.pipeline[n].zxid <= zxid; n++ {
-		if p := s.pipeline[n]; p.cost >= heavyWrite && s.resting.flow == nil && s.queue.Backlogged() && now-p.start > s.window.target() {
-			again = min((now-p.start)/restFraction, maxRest)
+		p := s.pipeline[n]
+		if pause := s.learners.pause(p.cost, now-p.start); pause > 0 && s.resting.flow == nil {
+			again = pause
 			s.resting, s.restUntil = p, now+again
 		} else {
 			s.queue.Release(p.flow, p.cost)
@@ -236,6 +232,11 @@ func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again ti
 	return again
 }
 
+// LearnerApplied records how long a learner took to apply a commit for which IsHeavy is true.
+func (s *WriteScheduler[T]) LearnerApplied(id wire.ServerID, latency, now time.Duration) {
+	s.learners[id] = applyLatency{latency, now}
+}
+
 // Flush permanently lifts the limit on writes in flight. A leader that steps down calls it, so that it proposes all
 // writes that it has accepted.
 func (s *WriteScheduler[T]) Flush() {
@@ -245,6 +246,7 @@ func (s *WriteScheduler[T]) Flush() {
 
 // Tick forgets clients and sessions that are no longer active.
 func (s *WriteScheduler[T]) Tick(now time.Duration) {
+	s.learners.expire(now)
 	for id, session := range s.sessions {
 		if session.queued == 0 && session.usage.at(now) < 1 {
 			delete(s.sessions, id)

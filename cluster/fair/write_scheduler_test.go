@@ -161,28 +161,3 @@ func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 		}
 	}
 }
-
-func TestWrites_LargeWriteIsFollowedByAPauseInWhichSmallOnesPass(t *testing.T) {
-	s, p := NewWriteScheduler[string](), &Policy{}
-	submit := func(session wire.SessionID, client string, cost int, now time.Duration) bool {
-		return s.Submit(Write{Session: session, Auth: from(client), Cost: cost, Contended: true}, client, p, now)
-	}
-	for _, cost := range []int{1, heavyWrite} {
-		submit(1, "heavy", cost, 0)
-		s.Proposed(1)
-	}
-	submit(1, "heavy", heavyWrite, 0)
-	now := 40 * time.Millisecond
-	again := s.Applied(1, now)
-	if _, admitted := s.Next(now); admitted || again != now/restFraction {
-		t.Fatalf("next heavy write admitted: %v, pause = %v; want false, %v", admitted, again, now/restFraction)
-	}
-	if !submit(2, "light", 1, now) {
-		t.Error("a light write waits for the pause, want it admitted")
-	}
-	s.Proposed(2)
-	s.Applied(1, now+again)
-	if item, _ := s.Next(now + again); item != "heavy" {
-		t.Errorf("after the pause, Next = %q, want heavy", item)
-	}
-}

@@ -195,6 +195,7 @@ func (m *Commit) code(c *coder)           { number(c, &m.JoinID); number(c, &m.Z
 func (m *QuorumCommit) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Zxid) }
 func (m *PauseWrites) code(c *coder)      { number(c, &m.JoinID) }
 func (m *PauseWritesAck) code(c *coder)   { number(c, &m.JoinID) }
+func (m *ApplyLatency) code(c *coder)     { number(c, &m.Nanos) }
 func (m *VerifyLeader) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Round) }
 func (m *VerifyLeaderAck) code(c *coder)  { number(c, &m.JoinID); number(c, &m.Round) }
 func (m *EpochRollover) code(c *coder)    { number(c, &m.JoinID); number(c, &m.Epoch) }

@@ -195,6 +195,9 @@ type (
 	PauseWrites struct{ JoinID JoinID }
 	// PauseWritesAck answers PauseWrites. It follows the last write that the learner forwards to this leader.
 	PauseWritesAck struct{ JoinID JoinID }
+	// ApplyLatency tells the leader how long a learner took to apply a large commit, including the time in its apply
+	// queue. The leader paces large writes by it.
+	ApplyLatency struct{ Nanos uint64 }
 	// VerifyLeader asks a learner whether it still follows this leader, before a sync is answered (Raft's ReadIndex).
 	VerifyLeader struct {
 		JoinID JoinID
@@ -376,6 +379,7 @@ func (*TransferLeadership) kind() uint8 { return 35 }
 func (*QuorumCommit) kind() uint8       { return 36 }
 func (*PauseWrites) kind() uint8        { return 37 }
 func (*PauseWritesAck) kind() uint8     { return 38 }
+func (*ApplyLatency) kind() uint8       { return 39 }
 
 // newMessages maps each message kind to a constructor of an empty message.
 var newMessages = func() map[uint64]func() PeerMessage {
@@ -387,7 +391,7 @@ var newMessages = func() map[uint64]func() PeerMessage {
 		newMessage[SubmitRequest], newMessage[OpenSessionRequest], newMessage[OpenSessionReply], newMessage[SyncRequest], newMessage[SyncReply],
 		newMessage[TouchSessions], newMessage[SessionMovedNotice], newMessage[SnapshotBegin], newMessage[SnapshotChunk], newMessage[SnapshotCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],
-		newMessage[QuorumCommit], newMessage[PauseWrites], newMessage[PauseWritesAck],
+		newMessage[QuorumCommit], newMessage[PauseWrites], newMessage[PauseWritesAck], newMessage[ApplyLatency],
 	} {
 		all[uint64(f().kind())] = f
 	}

@@ -85,8 +85,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 		}
 	}
-	if kinds != 38 {
-		t.Errorf("got %d message kinds, want 38", kinds)
+	if kinds != 39 {
+		t.Errorf("got %d message kinds, want 39", kinds)
 	}
 }
 

@@ -12,6 +12,7 @@ var since = map[uint8]uint8{
 	(*QuorumCommit)(nil).kind():       7,
 	(*PauseWrites)(nil).kind():        7,
 	(*PauseWritesAck)(nil).kind():     7,
+	(*ApplyLatency)(nil).kind():       7,
 }
 
 // MinClusterVersion returns the cluster version that the receiver of a message must support. An existing kind never gains a field,

@@ -45,6 +45,7 @@ type Follower struct {
 	started   time.Time
 	clients   *clients.Clients
 	timer     *time.Timer
+	applying  []time.Duration // when each heavy commit that is not applied yet went to the tree, in order
 	receiving *receiving
 	forked    bool // this server has committed records that the leader lacks: its log has diverged
 }
@@ -70,6 +71,8 @@ func (f *Follower) Receive(c actor.Context) {
 	case supervise.FlushBatch:
 		f.turn.Flushed()
 		f.outbox.Flush(c)
+	case *tree.Applied:
+		f.onApplied(c)
 	case *txlog.Durable:
 		f.step(c, zab.Logged{Zxid: m.Zxid})
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
@@ -177,8 +180,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.Append:
 		c.Send(f.o.Log, &txlog.Append{Entries: x.Batch.Entries, CommittedZxid: f.zab.Applied(), ReplyTo: c.Self()})
 	case zab.Commit:
-		f.clients.OnCommitted(x.Records)
-		c.Send(f.o.Tree, &tree.Commit{Records: x.Records})
+		f.commit(c, x.Records)
 	case zab.TruncateLog:
 		c.Send(f.o.Log, &txlog.Truncate{After: x.After})
 	case zab.SetAcceptedEpoch:

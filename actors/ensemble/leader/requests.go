@@ -1,6 +1,8 @@
 package leader
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/tree/responder"
@@ -25,6 +27,9 @@ func (l *Leader) onReceived(c actor.Context, m *role.Received) {
 		return
 	case *peermsg.OpenSessionRequest, *peermsg.TouchSessions:
 		l.onRequest(c, m.From, q)
+		return
+	case *peermsg.ApplyLatency:
+		l.writes.LearnerApplied(m.From, time.Duration(q.Nanos), l.now())
 		return
 	case *peermsg.SnapshotCredit:
 		l.onCredit(m.From, q)

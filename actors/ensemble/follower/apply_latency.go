@@ -1,0 +1,29 @@
+package follower
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/data/tree"
+	"troupe/cluster/fair"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// commit sends committed records to the tree actor. Heavy commits are timed, so that the leader can pace large writes:
+// see fair.WriteScheduler.
+func (f *Follower) commit(c actor.Context, records []schema.Record) {
+	f.clients.OnCommitted(records)
+	m := &tree.Commit{Records: records}
+	if fair.IsHeavy(records) {
+		m.ReplyTo, f.applying = c.Self(), append(f.applying, f.now())
+	}
+	c.Send(f.o.Tree, m)
+}
+
+// onApplied reports the latency of the oldest heavy commit to the leader.
+func (f *Follower) onApplied(c actor.Context) {
+	m := &peermsg.ApplyLatency{Nanos: uint64(f.now() - f.applying[0])}
+	if f.applying = f.applying[1:]; f.clusterVersion() >= peermsg.MinClusterVersion(m) {
+		f.send(c, m)
+	}
+}
