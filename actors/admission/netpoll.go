@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"syscall"
+	"time"
 )
 
 // pollGate calls a function after the Go runtime has next polled the network.
@@ -38,10 +39,12 @@ func newPollGate(then func()) (*pollGate, error) {
 			_, _ = syscall.Read(int(fd), b) // the byte is there, and the descriptor does not block
 			return true
 		}
+		var yielder threadYielder
 		for range g.asked {
 			written = false
 			_ = raw.Read(pass) // on an error, the lane just resumes early
 			runtime.Gosched()  // let the goroutines that the same poll woke run first
+			yielder.yieldIfDue()
 			then()
 		}
 	}()
@@ -53,3 +56,21 @@ func newPollGate(then func()) (*pollGate, error) {
 func (g *pollGate) await() { g.asked <- struct{}{} }
 
 func (g *pollGate) close() { close(g.asked) }
+
+// minYieldInterval is the least time for which a backlogged CPU lane runs between two yields to the operating system.
+const minYieldInterval = 500 * time.Microsecond
+
+// threadYielder lets the kernel run the threads that are waiting for this CPU. If all CPUs are busy, a thread that wakes
+// up may wait several milliseconds for another's time slice to end, and a write needs about ten wakeups: for sockets
+// and fsyncs, on each server. With a CPU to spare, a yield returns at once. The zero value is ready for use.
+type threadYielder struct{ due time.Time }
+
+// yieldIfDue yields unless it has done so recently. After a long yield it waits longer, so that the CPU lane still runs
+// for a third of the time beside processes that never yield.
+func (y *threadYielder) yieldIfDue() {
+	if began := time.Now(); !began.Before(y.due) {
+		yieldThread()
+		now := time.Now()
+		y.due = now.Add(max(minYieldInterval, now.Sub(began)/2))
+	}
+}
