@@ -1,0 +1,71 @@
+package follower
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/actortest"
+	"troupe/actors/actortest/require"
+	"troupe/actors/data/tree"
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/ensemble/role"
+	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+func TestFollower_ReportsApplyLatencyOfHeavyCommitsFromClusterVersion7(t *testing.T) {
+	for version, want := range map[uint8]int{6: 0, 7: 1} {
+		t.Run(fmt.Sprint("cluster version ", version), func(t *testing.T) {
+			s := actortest.New(t)
+			senders, servers := s.Senders(2)
+			applier := s.Recorder("the tree", nil)
+			f := New(Options{OnProgress: func([]peermsg.LearnerProgress) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} },
+				Zab: zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour}, Position: zab.Position{ClusterVersion: version},
+				Senders: senders, Log: s.Recorder("the log", nil).PID, Tree: applier.PID, DiskUsers: new(sync.WaitGroup)})
+			s.Start("follower", func() actor.Actor {
+				return actor.ReceiveFunc(func(c actor.Context) {
+					if r, ok := c.Message().(schema.Record); ok {
+						f.commit(c, []schema.Record{r})
+					} else {
+						f.Receive(c)
+					}
+				})
+			})
+			actortest.NextMessage[*tree.ListSessions](applier)
+			s.SendToActor(&responder.SessionList{})
+			for _, size := range []int{100, 100_000} {
+				s.SendToActor(schema.Record{Op: wire.OpMulti, Body: make([]byte, size)})
+				if actortest.NextMessage[*tree.Commit](applier).ReplyTo != nil {
+					s.SendToActor(&tree.Applied{})
+				}
+			}
+			s.SendToActor(&sessions.Submit{Requests: []schema.Record{{Op: wire.OpPing, Session: 5}}})
+			if got := reportsBeforeNextWrite(t, servers[2]); got != want {
+				t.Errorf("the leader got %d reports for one light and one heavy commit, want %d", got, want)
+			}
+		})
+	}
+}
+
+// reportsBeforeNextWrite counts the ApplyLatency messages that the leader gets before a forwarded write.
+func reportsBeforeNextWrite(t *testing.T, leader *actortest.Recorder) (reports int) {
+	for {
+		for _, packed := range actortest.NextMessage[*role.Send](leader).Messages {
+			m, err := peermsg.UnpackPeer(packed)
+			require.NoError(t, err)
+			switch m.(type) {
+			case *peermsg.ApplyLatency:
+				reports++
+			case *peermsg.SubmitRequest:
+				return reports
+			}
+		}
+	}
+}
