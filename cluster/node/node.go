@@ -84,8 +84,7 @@ func (m *Machine) Stopped() bool { return m.stopped }
 
 func (m *Machine) hasRole() bool { return m.leader != wire.Nobody }
 
-// Flushed starts an election. The driver calls it with the state of the disk once the log is durable, in reply to
-// AwaitLog.
+// Flushed starts an election. The driver calls it with the state of the disk once the log is durable.
 func (m *Machine) Flushed(d zab.DiskState) []Effect {
 	if m.stopped || m.halted || m.hasRole() {
 		return nil

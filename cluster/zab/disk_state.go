@@ -9,7 +9,7 @@ import (
 type DiskState struct {
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	LastZxid                    wire.Zxid
-	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, as in Position
+	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, newest first
 	History                     peermsg.History
 	ClusterID                   string
 	// LogIntact is true if a leader has synchronized the server since its disk was empty: see the package comment.
@@ -38,10 +38,10 @@ func (d *DiskState) PredatedBy(ensemble string) bool {
 func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
 	next := DiskState{AcceptedEpoch: d.AcceptedEpoch, CurrentEpoch: d.CurrentEpoch, LastZxid: z,
 		LogIntact: (d.LogIntact || EnteredEpochEmpty(d.CurrentEpoch, d.LastZxid)) && z >= d.LastZxid}
-	if !next.LogIntact && z == 0 { // or EnteredEpochEmpty would conclude that nothing was lost
+	if !next.LogIntact && z == 0 { // clear the epoch: an empty log with one counts as having lost nothing
 		next.AcceptedEpoch, next.CurrentEpoch = max(d.AcceptedEpoch, d.CurrentEpoch), 0
 	}
-	if d.LastZxid != 0 { // the id of an empty log is provisional
+	if d.LastZxid != 0 { // keep the cluster id, unless the log is empty and the id only provisional
 		next.ClusterID = d.ClusterID
 	}
 	return next
