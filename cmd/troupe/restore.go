@@ -158,8 +158,9 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, datadir.ReturnToOwner(cfg), held.Release()) }()
 	done, err := backup.Restore(cfg, from, at, replace, problemLog(errs))
+	ownerErr := datadir.ReturnToOwner(cfg) // before any output, since a closed pipe ends the process
+	defer func() { err = errors.Join(err, ownerErr, held.Release()) }()
 	if err != nil {
 		return err
 	}
