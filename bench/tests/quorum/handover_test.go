@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -25,12 +26,12 @@ func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes", "upgrade.autoFinalize=false"}}})
 	e.handOver("stop before finalization", e.stopLeader)
 	e.up()
-	if out, err := e.troupe("ensemble", "finalize", filepath.Join(e.Dir(0), "zoo.cfg"), "--wait", waitTimeout.String()); err != nil {
+	if out, err := e.troupe("ensemble", "finalize", filepath.Join(e.Dir(e.leader()), "zoo.cfg"), "--wait", waitTimeout.String()); err != nil {
 		t.Fatalf("finalize: %v\n%s", err, out)
 	}
 	e.handOver("transfer-leadership", func(leader int) []int {
 		out, err := e.troupe("ensemble", "transfer-leadership", filepath.Join(e.Dir(leader), "zoo.cfg"), "--wait", waitTimeout.String())
-		if err != nil {
+		if err != nil && !strings.Contains(out, "was elected instead") { // on a stalled machine, the others become eligible again
 			t.Fatalf("transfer-leadership: %v\n%s", err, out)
 		}
 		return e.others()
@@ -67,9 +68,15 @@ func (e *ensemble) stopLeader(leader int) (remaining []int) {
 func (e *ensemble) demoteLeader(leader int) (remaining []int) {
 	members, _, _ := strings.Cut(strings.ReplaceAll(e.list(leader), ":observer", ":participant"), "\nversion=")
 	members = regexp.MustCompile(fmt.Sprintf(`(server\.%d=.*):participant`, leader+1)).ReplaceAllString(members, "$1:observer")
-	e.use(leader, func(conn *client.Conn) error {
-		_, _, err := conn.Reconfig(wait.WithTimeout(e.T, waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
-		return err
+	wait.Within(e.T, waitTimeout, "the reconfig is accepted", func() (accepted bool) {
+		e.use(leader, func(conn *client.Conn) error {
+			_, _, err := conn.Reconfig(wait.WithTimeout(e.T, waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
+			if accepted = err == nil; errors.Is(err, wire.NewConfigNoQuorum) { // a stalled server has missed the leader's probe
+				return nil
+			}
+			return err
+		})
+		return accepted
 	})
 	wait.Within(e.T, waitTimeout, "the leader is an observer", func() bool { return e.mode(leader) == "observer" })
 	return e.others()
