@@ -51,9 +51,9 @@ func TestEnsemble_LeaderThatFailsRightAfterARestoreCanRejoin(t *testing.T) {
 	e.leader()
 }
 
-// TestEnsemble_SingleRestoredServerDoesNotLead covers a server restored to the ensemble's current zxid. It has the same
-// znodes but no sessions, so it must not lead.
-func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
+// TestEnsemble_SingleRestoredServerDoesNotReplaceLiveData covers a server restored to the ensemble's current zxid. It
+// has the highest id but no sessions, so the tree of the other two must win.
+func TestEnsemble_SingleRestoredServerDoesNotReplaceLiveData(t *testing.T) {
 	e := newEnsemble(t, 3)
 	e.restore(0, wire.MakeZxid(1, 5))
 	e.restore(1, wire.MakeZxid(1, 5))
@@ -70,12 +70,7 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 	e.restore(2, c.LastZxid())
 	e.stop(0)
 	e.stop(1)
-	e.start(1, 2)
-	wait.Until(t, "a leader is elected", func() bool { return e.mode(1) == "leader" || e.mode(2) == "leader" })
-	if e.mode(2) == "leader" {
-		t.Error("the restored server became the leader, want another server")
-	}
-	e.start(0)
+	e.start(2, 1, 0)
 	e.leader()
 	d := e.dial(2)
 	if err := d.Sync(wait.Context(t), "/"); err != nil {

@@ -246,6 +246,8 @@ func (w *world) intact() bool {
 	switch {
 	case w.plan.Setup == GrownFromOne && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAllServers, CloneServer):
 		return false // a documented limitation: the first server may bootstrap a second ensemble that others then join
+	case w.plan.Setup == GrownFromOne && made(CloneServer) && made(RestoreAllServers):
+		return false // a documented limitation: a running clone of the former sole voter may fence the restored servers
 	}
 	return w.plan.Setup != FromStandalone && len(w.damaged) <= (w.plan.Servers-1)/2 && !(grown && len(w.damaged) > 1)
 }

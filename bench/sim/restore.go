@@ -61,7 +61,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		if !empty && oldDisk.ensemble != "" {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
-		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && w.o.Mutation != RestoreDropsID {
+		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.Mutation != RestoreDropsID {
 			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, SeenEnsemble: p.SeenEnsemble}
 		} else if w.o.Mutation == RestoreDropsID && n.managed {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}

@@ -218,6 +218,9 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		if b, ok := f.replaceMovedVoter(servers); ok && allAnswered {
 			return b
 		}
+		if f.trustEmpty && allAnswered && soleVoterIsMissing(servers) {
+			cause = OnlyObserverHasData
+		}
 		return Wait{Cause: cause, Addresses: leaderless}
 	case f.info.ServerLine == "":
 		return Wait{Cause: OwnAddressUnknown}
@@ -253,6 +256,14 @@ func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) 
 		return BecomeMember{}, false
 	}
 	return BecomeMember{ID: missing[rank], Membership: config}, true
+}
+
+// soleVoterIsMissing reports whether the members that have answered are observers of one voter, which has not.
+func soleVoterIsMissing(servers []Answer) bool {
+	return !slices.ContainsFunc(servers, func(s Answer) bool {
+		voters := membership.Voters(s.NodeInfo.Membership)
+		return s.NodeInfo.IsMember && (len(voters) != 1 || memberWithID(servers, voters[0]) != nil)
+	})
 }
 
 // memberWithID returns the answer of the member with an id, or nil.

@@ -39,13 +39,13 @@ const maxRejections = 4
 
 // Diagnosis says why a member is unavailable.
 type Diagnosis struct {
-	UnavailableCause                       UnavailableCause
-	Unreachable, EmptyVoters, IntactVoters []wire.ServerID // the voters, by whether they are reachable and have their data
-	QuorumSize                             int             // 0 if groups, weights or former configurations apply
-	Missing                                []wire.ServerID // for FormerQuorumLost: the absent previous voters
-	Leader                                 wire.ServerID
-	Peer                                   wire.ServerID // the conflicting peer, for StandaloneDiffers and StandaloneRejected
-	Address                                string        // address of the member with the later configuration, for StaleConfig
+	UnavailableCause         UnavailableCause
+	Unreachable, EmptyVoters []wire.ServerID // the voters that are unreachable, and the reachable ones without their data
+	QuorumSize               int             // 0 if groups, weights or former configurations apply
+	Missing                  []wire.ServerID // for FormerQuorumLost: the absent previous voters
+	Leader                   wire.ServerID
+	Peer                     wire.ServerID // the conflicting peer, for StandaloneDiffers and StandaloneRejected
+	Address                  string        // address of the member with the later configuration, for StaleConfig
 }
 
 // Diagnose returns why this server is unavailable. p is its log position and configuration.
@@ -65,7 +65,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		case id == m.o.Self && p.LostLog, id != m.o.Self && n.LostLog:
 			d.EmptyVoters, reached[id] = append(d.EmptyVoters, id), true
 		default:
-			d.IntactVoters, reached[id], whole[id] = append(d.IntactVoters, id), true, true
+			reached[id], whole[id] = true, true
 		}
 	}
 	quorum, settled := servers.Quorum(), servers.WithoutFormer().Quorum()

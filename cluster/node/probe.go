@@ -125,6 +125,11 @@ func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Line
 func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool) []Effect {
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
+	// A restored sole voter has no cluster id to compare until it has accepted a write. It must not start serving at the
+	// address of a member of an ensemble that serves other data.
+	if m.listening && f.Imported && peer.Serving && !SameCluster(ImportedID, peer.ClusterID) && slices.Contains(peer.Members, self.Address) {
+		verdict = SplitBrainLost
+	}
 	if slices.Contains(f.Config.AllServers(), peer.Server) {
 		m.mismatched[peer.Server] = verdict == Mismatched
 		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {

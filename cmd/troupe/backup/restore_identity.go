@@ -75,14 +75,15 @@ func (r *restore) identity() metadata.Membership {
 }
 
 // identityOf returns the stored identity of a member of a self-managed ensemble, or the zero value for any other server.
+// A server that was leaving keeps no identity either: the others may have committed its removal, and it could outvote
+// them by its own, older membership.
 func identityOf(cfg *config.Config) (metadata.Membership, error) {
 	if !cfg.Gather.Enabled() {
 		return metadata.Membership{}, nil
 	}
 	m, err := metadata.MembershipOf(cfg.DataDir, nil)
-	if err != nil || m.ServerID == 0 || m.HasLeft {
+	if err != nil || m.ServerID == 0 || m.HasLeft || m.Leaving {
 		return metadata.Membership{}, err
 	}
-	m.Leaving = false // the leader that received the leave request no longer exists
 	return m, nil
 }
