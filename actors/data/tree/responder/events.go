@@ -68,9 +68,7 @@ func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply
 // setWatches restores the watches of a client that has reconnected. If a znode has changed since the client's last seen
 // zxid, the watch is not set; instead the client gets the event at once, provided that it may read the znode.
 func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
-	for _, path := range q.Data {
-		nt.rearm(cn, path, watch.Data, q.Relative, auth)
-	}
+	nt.rearm(cn, q.Data, watch.Data, q.Relative, auth)
 	for _, path := range q.Exist {
 		if z := nt.view.lookup(path); z != nil {
 			nt.catchUp(cn, wire.EventNodeCreated, path, z, auth)
@@ -78,9 +76,7 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 			nt.watches.Add(cn.id, path, watch.Data)
 		}
 	}
-	for _, path := range q.Child {
-		nt.rearm(cn, path, watch.Child, q.Relative, auth)
-	}
+	nt.rearm(cn, q.Child, watch.Child, q.Relative, auth)
 	for _, path := range q.Persistent {
 		nt.watches.Add(cn.id, path, watch.Persistent)
 	}
@@ -89,18 +85,30 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	}
 }
 
-func (nt *notifier) rearm(cn *conn, path string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
-	z := nt.view.lookup(path)
-	switch {
-	case z == nil:
-		nt.notify(cn, wire.EventNodeDeleted, path, noZxid)
-	case k == watch.Data && after(z.Mzxid, since):
-		nt.catchUp(cn, wire.EventNodeDataChanged, path, z, auth)
-	case k == watch.Child && after(z.Pzxid, since):
-		nt.catchUp(cn, wire.EventNodeChildrenChanged, path, z, auth)
-	default:
-		nt.watches.Add(cn.id, path, k)
+// rearm restores the watches on the znodes that have not changed after zxid since, and sends events for the others.
+// After a failover it runs for millions of paths, so it allocates nothing per path.
+func (nt *notifier) rearm(cn *conn, paths []string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
+	siblings, unchanged := nt.tree.SiblingReader(), make([]string, 0, len(paths))
+	var stored schema.Znode
+	for _, path := range paths {
+		z := &stored
+		if znode.IsVirtual(path) {
+			z = nt.view.lookup(path)
+		} else if !siblings.Read(path, z) {
+			z = nil
+		}
+		switch {
+		case z == nil:
+			nt.notify(cn, wire.EventNodeDeleted, path, noZxid)
+		case k == watch.Data && after(z.Mzxid, since):
+			nt.catchUp(cn, wire.EventNodeDataChanged, path, z, auth)
+		case k == watch.Child && after(z.Pzxid, since):
+			nt.catchUp(cn, wire.EventNodeChildrenChanged, path, z, auth)
+		default:
+			unchanged = append(unchanged, path)
+		}
 	}
+	nt.watches.AddAll(cn.id, unchanged, k)
 }
 
 // after reports whether zxid a is greater than b. It compares them as signed numbers, as Java does, because clients may
