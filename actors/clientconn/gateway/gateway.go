@@ -249,7 +249,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 	go func() {
 		for n := 1; ; n++ {
 			if n%acceptBatch == 0 {
-				yieldToActors(root, self)
+				g.paceAccepts(root, self)
 			}
 			conn, err := ln.Accept()
 			switch {
@@ -273,22 +273,6 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 			}
 		}
 	}()
-}
-
-// acceptBatch is how many connections are accepted between two calls of yieldToActors.
-const acceptBatch = 16
-
-// yieldToActors pauses the accept loop until the actors of the accepted connections have started. Accepting is cheaper
-// than starting an actor, so a connection storm would otherwise put thousands of goroutines into Go's run queue, ahead
-// of the requests of established clients.
-func yieldToActors(root *actor.RootContext, gateway *actor.PID) {
-	done := make(caughtUp)
-	root.Send(gateway, done)
-	select {
-	case <-done:
-	case <-time.After(100 * time.Millisecond): // the gateway may have stopped
-	}
-	time.Sleep(time.Millisecond) // unlike runtime.Gosched, sleeping lets this P steal goroutines from other Ps' run queues
 }
 
 // admit counts a new connection against the limits. At a limit it first evicts a connection that has sent nothing, so
