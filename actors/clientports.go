@@ -35,12 +35,12 @@ func openClientPorts(cfg *config.Config, log zerolog.Logger) (d clientPorts, err
 		}
 	}
 	if !s.Only {
-		if d.plain, cfg.ClientPort, err = listenAt(cfg.ClientBinding(), cfg.TCPKeepAlive, log); err != nil {
+		if d.plain, cfg.ClientPort, err = listenAt(cfg.ClientPortBinding(), cfg.TCPKeepAlive, log); err != nil {
 			return d, fmt.Errorf("client port: %w", err)
 		}
 	}
 	if s.Port != 0 {
-		if d.secure, s.Port, err = listenAt(cfg.SecureBinding(), cfg.TCPKeepAlive, log); err != nil {
+		if d.secure, s.Port, err = listenAt(cfg.TLSClientBinding(), cfg.TCPKeepAlive, log); err != nil {
 			return d, fmt.Errorf("secure client port: %w", err)
 		}
 	}
@@ -93,7 +93,7 @@ func certificateSecurity(q *config.QuorumTLS, log zerolog.Logger) (link.Security
 		return link.Security{}, fmt.Errorf("quorum TLS: %w", err)
 	}
 	const what = "certificates between servers"
-	own.Register(what, q.Reload, tlsserver.LogReload(log, what))
+	own.Register(what, q.Reload, tlsserver.NewReloadLogger(log, what))
 	s := link.AuthByCertificates(own).CheckRevocation(q.TrustStore.Revocation)
 	if q.AnyName {
 		s = s.SkipHostnameVerification()

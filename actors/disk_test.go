@@ -115,7 +115,7 @@ func TestDisk_PersistentFailureStopsTheServer(t *testing.T) {
 	}
 	wantStopped(t, s, syscall.EIO)
 	ended.Wait()
-	mended, err := disk.Kill()
+	mended, err := disk.KillProcess()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestDisk_NoSpaceStopsTheServerAndLosesNoWrite(t *testing.T) {
 		a := &acknowledged{nodes: map[string]string{}}
 		ended, _ := a.startWriters(t, s, 4, "w")
 		disk.SetQuota(disk.UsedBytes() + 60_000 + 10_000*seed)
-		wantStopped(t, s, persistence.ErrFull)
+		wantStopped(t, s, persistence.ErrDiskFull)
 		ended.Wait()
 		if s.Err() != nil && !strings.Contains(s.Err().Error(), "space") {
 			t.Errorf("server error = %v, want it to mention disk space", s.Err())
@@ -170,10 +170,10 @@ func TestDisk_PowerLossKeepsAcknowledgedWrites(t *testing.T) {
 		s, _ := startWith(t, cfg, options)
 		a := &acknowledged{nodes: map[string]string{}}
 		ended, _ := a.startWriters(t, s, 4, "w")
-		disk.CrashAt(100 + 70*int(seed))
+		disk.CrashAtNthOp(100 + 70*int(seed))
 		ended.Wait()
 		wantStopped(t, s, faultfs.ErrCrashed)
-		after, err := disk.PowerLoss()
+		after, err := disk.AfterPowerLoss()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +229,7 @@ func TestRestart_KeepsZnodesACLsSessionsAndQuotas(t *testing.T) {
 		c := dial(t, s, client.Options{Session: session, Password: password})
 		session, password = c.SessionID(), c.Password()
 		ctx := wait.Context(t)
-		for _, q := range roundOf(round) {
+		for _, q := range writesOfEveryKind(round) {
 			if _, err := c.Do(ctx, q); err != nil {
 				t.Fatalf("request %v failed: %v", q.Op(), err)
 			}
@@ -243,8 +243,8 @@ func TestRestart_KeepsZnodesACLsSessionsAndQuotas(t *testing.T) {
 	}
 }
 
-// roundOf returns one write of every kind, for the nth run of the restart test.
-func roundOf(n int) []wire.Request {
+// writesOfEveryKind returns one write of every kind, for the nth run of the restart test.
+func writesOfEveryKind(n int) []wire.Request {
 	at := func(name string) string { return fmt.Sprintf("/%s-%d", name, n) }
 	make := func(kind wire.OpCode, name string, mode wire.CreateMode) *wire.Create {
 		q := rawCreate(at(name), []byte(name))

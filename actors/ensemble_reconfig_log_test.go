@@ -23,7 +23,7 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 	for i := range e.servers {
 		e.stop(i)
 	}
-	lists := schema.ChangeServers{OldMembership: serverlist.FormatServers(list[:3]), NewMembership: serverlist.FormatServers(list)}
+	lists := schema.MembershipChange{OldMembership: serverlist.FormatServers(list[:3]), NewMembership: serverlist.FormatServers(list)}
 	for _, cfg := range e.configs[:3] {
 		state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 		if err != nil {

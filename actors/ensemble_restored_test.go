@@ -20,7 +20,7 @@ import (
 // restore gives a stopped server an empty backup that ends at a zxid.
 func (e *ensemble) restore(i int, at wire.Zxid) {
 	e.Helper()
-	r := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, NewestSeenZxid: at, AcceptedEpoch: at.Epoch() + 5}
+	r := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: at.Epoch() + 5}
 	if _, err := r.Store(e.configs[i], persistence.Options{}); err != nil {
 		e.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func TestEnsemble_ServerRestoredTwiceRejoins(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.stop(0)
-	before, err := replica.ReadOffline(e.configs[0], persistence.Options{}, zerolog.Nop())
+	before, err := replica.ReadOfflineData(e.configs[0], persistence.Options{}, zerolog.Nop())
 	if err := errors.Join(err, os.RemoveAll(e.configs[0].StateDir())); err != nil {
 		t.Fatal(err)
 	}

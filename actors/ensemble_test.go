@@ -34,7 +34,7 @@ type ensemble struct {
 // freePorts reserves n ports, which no other test gets even while they are unused.
 func freePorts(t testing.TB, n int) []int {
 	t.Helper()
-	ports, err := servers.FreePorts(n)
+	ports, err := servers.ReserveFreePorts(n)
 	if err != nil {
 		t.Fatal(err)
 	}

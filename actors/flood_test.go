@@ -19,16 +19,16 @@ import (
 	"troupe/wire/client"
 )
 
-// neighbour is a well-behaved client that runs beside an abusive one.
-type neighbour struct {
+// wellBehavedClient is a well-behaved client that runs beside an abusive one.
+type wellBehavedClient struct {
 	done sync.WaitGroup
 	stop chan struct{}
 	ops  int
 	err  error
 }
 
-func startNeighbour(t *testing.T, s *Server, path string) *neighbour {
-	n := &neighbour{stop: make(chan struct{})}
+func startNeighbour(t *testing.T, s *Server, path string) *wellBehavedClient {
+	n := &wellBehavedClient{stop: make(chan struct{})}
 	c := dial(t, s, client.Options{})
 	ctx := wait.Context(t)
 	if _, err := c.Create(ctx, path, nil, wire.OpenACL, wire.ModePersistent); err != nil {
@@ -51,7 +51,7 @@ func startNeighbour(t *testing.T, s *Server, path string) *neighbour {
 }
 
 // check stops the client, and fails unless all its writes and one more have succeeded.
-func (n *neighbour) check(t *testing.T) {
+func (n *wellBehavedClient) check(t *testing.T) {
 	t.Helper()
 	close(n.stop)
 	n.done.Wait()

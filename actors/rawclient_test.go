@@ -198,7 +198,7 @@ type statsWord struct{}
 
 func (statsWord) NeedsTreeStats(word string) (bool, bool) { return word == "figs", false }
 
-func (statsWord) AuditWord(_, _ string) {}
+func (statsWord) AuditCommand(_, _ string) {}
 
 func (statsWord) Lookup(string) (bool, bool) { return true, true }
 

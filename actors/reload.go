@@ -12,7 +12,7 @@ func secretSecurity(cfg *config.Config) (link.Security, error) {
 	if err != nil {
 		return first, err
 	}
-	return link.RotatingSecurity(config.CacheUntilRotation(cfg, func(now *config.Config) link.Security {
+	return link.RotatingSecurity(config.MemoizePerCredentials(cfg, func(now *config.Config) link.Security {
 		if keys, err := secretKeys(now); err == nil { // ReloadCredentials has already refused invalid secrets
 			return keys
 		}
@@ -37,7 +37,7 @@ func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err e
 		}
 	}
 	if changed = s.config.ReloadCredentials(next); s.config.Ensemble() {
-		s.config.LiveSharedSettings()
+		s.config.CurrentSharedSettings()
 	}
 	return changed, nil
 }

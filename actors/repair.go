@@ -37,7 +37,7 @@ func (r *root) startRepairer() {
 	o := r.replica
 	r.repairer = &repair.Repairer{Config: o.Config, Network: o.Network, Metrics: o.Metrics, Log: o.Log}
 	if o.Network != nil {
-		o.Network.OnHealth(func() peermsg.Health { return r.repairer.Health(r.server.txlog.Load()) })
+		o.Network.SetHealthHandler(func() peermsg.Health { return r.repairer.Health(r.server.txlog.Load()) })
 	}
 }
 
@@ -70,7 +70,7 @@ func (r *root) startScrub(c actor.Context) {
 	}
 	self, sys, state, log := c.Self(), c.ActorSystem().Root, r.server.state.Load(), r.server.txlog.Load()
 	r.startTask(func(ctx context.Context, t *diskTask) {
-		r.repairer.LoadHistory()
+		r.repairer.LoadRepairHistory()
 		if damage := r.repairer.Scrub(ctx, state, log); damage != nil {
 			sys.Send(self, &scrubbed{t, damage})
 		}
@@ -81,14 +81,14 @@ func (r *root) startScrub(c actor.Context) {
 // that a leader transfers its leadership first.
 func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
 	if m.task == r.task && !r.stopping { // ignore a stale result: the replica has reopened its files since
-		r.damage = m.damage
+		r.corruption = m.damage
 		c.Send(r.replicaPID, &replica.Close{})
 	}
 }
 
 // onReplicaEnded starts a repair if err is repairable corruption, and otherwise stops the server with err.
 func (r *root) onReplicaEnded(c actor.Context, err error) {
-	r.damage = nil
+	r.corruption = nil
 	if err == nil || r.stopping {
 		r.beginShutdown(c, err)
 		r.finish(c)
@@ -102,7 +102,7 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 	r.markRecovered() // local recovery is over: from now on, startup waits only for the peers
 	self, sys := c.Self(), c.ActorSystem().Root
 	r.startTask(func(ctx context.Context, _ *diskTask) {
-		r.repairer.LoadHistory()
+		r.repairer.LoadRepairHistory()
 		sys.Send(self, &repaired{r.repairer.Repair(ctx, err)})
 	})
 }
@@ -113,7 +113,7 @@ func (r *root) onRepaired(c actor.Context, m *repaired) {
 	case m.err != nil:
 		r.beginShutdown(c, m.err)
 	case r.replica.Config.Gather.Enabled(): // the quarantined files include the server's id, so the configuration must be reloaded
-		r.beginShutdown(c, replica.ErrJoined)
+		r.beginShutdown(c, replica.ErrRestartAsMember)
 	default:
 		c.Stop(r.replicaPID)
 		r.spawnReplica(c)

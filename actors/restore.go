@@ -28,7 +28,7 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 		return 0, ErrNotServing
 	}
 	r := &takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword)}
-	found, err := zookeeper.ReadSnapshot(takeover.LimitByMemory(snapshot), r.Restorer)
+	found, err := zookeeper.ReadSnapshot(takeover.NewMemoryLimitedReader(snapshot), r.Restorer)
 	if errors.Is(err, zookeeper.ErrOutOfMemory) {
 		return 0, err
 	}
@@ -40,8 +40,8 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
 	}
 	accepted, current := log.Epochs()
-	r.NewestSeenZxid = max(r.Zxid, log.LastZxid(), log.TrimmedZxid())
-	r.AcceptedEpoch = max(accepted, current, r.NewestSeenZxid.Epoch())
+	r.MaxClientSeenZxid = max(r.Zxid, log.LastZxid(), log.TrimmedZxid())
+	r.AcceptedEpoch = max(accepted, current, r.MaxClientSeenZxid.Epoch())
 	at, finish, err := r.Replace(s.config, s.files)
 	if err != nil {
 		return 0, err

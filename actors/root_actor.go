@@ -40,9 +40,9 @@ type root struct {
 	reason                 error // why the server is stopping; nil after a requested shutdown
 	doneSignaled           bool
 
-	repairer *repair.Repairer
-	task     *diskTask // the last scrub or repair
-	damage   error     // the corruption that the scrub has found, while the replica closes for its repair
+	repairer   *repair.Repairer
+	task       *diskTask // the last scrub or repair
+	corruption error     // the corruption that the scrub has found, while the replica closes for its repair
 }
 
 // Receive implements actor.Actor.
@@ -72,12 +72,12 @@ func (r *root) Receive(c actor.Context) {
 		r.serving = nil
 		c.Send(r.gatewayPID, &gateway.StopServing{ShuttingDown: r.stopping})
 	case *replica.RemovedFromEnsemble:
-		r.beginShutdown(c, replica.ErrJoined)
+		r.beginShutdown(c, replica.ErrRestartAsMember)
 	case *replica.Fatal:
 		r.onReplicaEnded(c, m.Err)
 	case *replica.Closed:
-		if r.damage != nil && !r.stopping {
-			m.Err = r.damage
+		if r.corruption != nil && !r.stopping {
+			m.Err = r.corruption
 		}
 		r.onReplicaEnded(c, m.Err)
 	case *scrubbed:

@@ -100,9 +100,9 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 	o.Persistence.NoSync = !cfg.ForceSync
 	s.config, s.files = &own, o.Persistence
 	registry := metrics.NewRegistry()
-	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveLogged, registry.ObserveCheckpoint, s.opened
+	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveWALAppend, registry.ObserveCheckpoint, s.opened
 	r := &root{server: s, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
-		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, LastCounter: o.LastCounter},
+		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter},
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own, FourLetterWords: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
 	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
 	shared.enter()
@@ -112,7 +112,7 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
 	}
 	if s.network = network; network != nil {
-		network.OnUsage(s.usageForPeers)
+		network.SetClientUsageHandler(s.usageForPeers)
 	}
 	return s, nil
 }
@@ -134,7 +134,7 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 	}
 	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
 	if o.SelfManaged { // with discovery, use the advertised address, since the stored one may be outdated
-		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortMayDiffer()
+		o.FallBackToAnyPort = cfg.NeedsBootstrap() && cfg.Gather.IsPortAmbiguous()
 		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
 	}
 	if ip := net.ParseIP(self.Host); ip != nil && !ip.IsUnspecified() && len(self.More) == 0 {

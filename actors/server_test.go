@@ -21,7 +21,7 @@ type noWords struct{}
 
 func (noWords) Answer(string, []byte, *responder.TreeStats) []byte { return nil }
 func (noWords) NeedsTreeStats(string) (bool, bool)                 { return false, false }
-func (noWords) AuditWord(_, _ string)                              {}
+func (noWords) AuditCommand(_, _ string)                           {}
 func (noWords) Lookup(string) (bool, bool)                         { return true, true }
 
 func testConfig(t *testing.T) *config.Config {

@@ -36,7 +36,7 @@ func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 		case 2:
 			go pass()
 		case pieces - 1:
-			if err := wait.For(t, passed); err != nil {
+			if err := wait.Receive(t, passed); err != nil {
 				t.Error(err)
 			}
 		}

@@ -20,7 +20,7 @@ func (s *serverCount) enter() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count++; s.count == 1 {
-		supervise.KeepIdleWorkers(true)
+		supervise.PoolIdleWorkers(true)
 		session.KeepPoller(true)
 	}
 }
@@ -29,7 +29,7 @@ func (s *serverCount) leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count--; s.count == 0 {
-		supervise.KeepIdleWorkers(false)
+		supervise.PoolIdleWorkers(false)
 		session.KeepPoller(false)
 	}
 }

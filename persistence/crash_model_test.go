@@ -107,7 +107,7 @@ func wrong(format string, args ...any) error {
 // check compares the recovered log and snapshot with the acknowledged requests. Later requests build on the recovered
 // content.
 func (p *program) check() error {
-	found := content{low: p.log.TrimmedZxid(), committed: p.log.CommittedZxid(), ensemble: p.log.ClusterID(), integrity: p.log.StoredIntegrity()}
+	found := content{low: p.log.TrimmedZxid(), committed: p.log.CommittedZxid(), ensemble: p.log.ClusterID(), integrity: p.log.StoredIntegrityFlag()}
 	found.accepted, found.current = p.log.Epochs()
 	if p.switching { // the crash interrupted a switch to a received snapshot, so either the old or the new data are active
 		if found.low == p.wanted.low {
@@ -156,9 +156,9 @@ func (p *program) checkCursor() error {
 		want = want[1:]
 	}
 	ends := disktest.EpochEnds(want)
-	if got, err := p.log.EpochEnds(p.acked.low); errors.Is(err, faultfs.ErrCrashed) {
+	if got, err := p.log.LastZxidPerEpoch(p.acked.low); errors.Is(err, faultfs.ErrCrashed) {
 		return err
-	} else if err != nil || !slices.Equal(got, ends[:min(len(ends), wal.MaxEpochEnds)]) {
+	} else if err != nil || !slices.Equal(got, ends[:min(len(ends), wal.MaxListedEpochs)]) {
 		return wrong("EpochEnds = %v, want %v (error %v)", got, ends, err)
 	}
 	for len(want) > 0 {
@@ -208,7 +208,7 @@ func (p *program) checkRecords(found *content) error {
 }
 
 func (p *program) checkTree(found *tree) error {
-	found.applied, found.digest = p.state.Applied()
+	found.applied, found.digest = p.state.ZxidAndDigest()
 	found.nodes, found.sessions = make(map[string]string), make(map[int64]string)
 	err := p.state.Load(
 		func(path string, value []byte) error { found.nodes[path] = string(value); return nil },
@@ -328,7 +328,7 @@ func (p *program) receive() error {
 		if chunk, done, err = e.NextChunk(p.rnd.Intn(8000)); err != nil {
 			return wrong("%v", err)
 		}
-		if err := in.Put(chunk); err != nil {
+		if err := in.PutChunk(chunk); err != nil {
 			return errors.Join(err, in.Abort())
 		}
 	}

@@ -112,7 +112,7 @@ func crashHistory(seed int64, spoil func(*faultfs.Disk, *Options)) (r crashResul
 		o := Options{writeBuffer: 2 << 10 << p.rnd.Intn(5), segment: 2 << 10 << p.rnd.Intn(5)}
 		spoil(disk, &o)
 		o.Open, o.Files = disk.Open, disk
-		disk.CrashAt(1 + p.rnd.Intn(opsPerLife))
+		disk.CrashAtNthOp(1 + p.rnd.Intn(opsPerLife))
 		err := p.live(o)
 		r.switched, r.segments = p.switched, p.segments
 		if !disk.Crashed() || errors.Is(err, errWrong) || errors.Is(err, diskerr.ErrDamaged) {
@@ -121,9 +121,9 @@ func crashHistory(seed int64, spoil func(*faultfs.Disk, *Options)) (r crashResul
 		}
 		r.crashes++
 		if p.rnd.Intn(3) > 0 {
-			disk, r.err = disk.PowerLoss()
+			disk, r.err = disk.AfterPowerLoss()
 		} else {
-			disk, r.err = disk.Kill()
+			disk, r.err = disk.KillProcess()
 		}
 	}
 	return r

@@ -61,5 +61,5 @@
 // # Damage
 //
 // Scrub verifies the files of a running server. Quarantine empties a damaged member, which then copies the data
-// from its leader. Salvage rebuilds the data from what can still be read. Both keep the damaged files.
+// from its leader. A SalvagePlan rebuilds the data from what can still be read. Both keep the damaged files.
 package persistence

@@ -18,25 +18,25 @@ var (
 	ErrUnmounted = diskerr.ErrUnmounted
 	// ErrNewerFormat: written by a later version of Troupe.
 	ErrNewerFormat = diskerr.ErrNewerFormat
-	// ErrFull: the disk is full, or a file system quota is exceeded.
-	ErrFull = diskerr.ErrFull
+	// ErrDiskFull: the disk is full, or a file system quota is exceeded.
+	ErrDiskFull = diskerr.ErrDiskFull
 	// ErrWriteFailed: a write failed, so nothing more is written until the database is reopened.
 	ErrWriteFailed = diskerr.ErrWriteFailed
-	// ErrTrimmed: the requested records have been trimmed from the log.
-	ErrTrimmed = diskerr.ErrTrimmed
-	// ErrZooKeeperData: the directory holds Apache ZooKeeper's data and none of Troupe's.
-	ErrZooKeeperData = diskerr.ErrZooKeeperData
+	// ErrLogTrimmed: the requested records have been trimmed from the log.
+	ErrLogTrimmed = diskerr.ErrLogTrimmed
+	// ErrUnimportedZooKeeperData: the directory holds Apache ZooKeeper's data and none of Troupe's.
+	ErrUnimportedZooKeeperData = diskerr.ErrUnimportedZooKeeperData
 	// ErrClosed: used after Close.
 	ErrClosed = diskerr.ErrClosed
 )
 
-// RestoreAdvice is the advice at the end of every ErrDamaged message: use 'troupe backup' instead of copying live
+// UseBackupAdvice is the advice at the end of every ErrDamaged message: use 'troupe backup' instead of copying live
 // files.
-const RestoreAdvice = diskerr.RestoreAdvice
+const UseBackupAdvice = diskerr.UseBackupAdvice
 
-// DamageFinding returns the description of the damage in an ErrDamaged, without the remedy. It returns "" for an error
+// DamageDescription returns the description of the damage in an ErrDamaged, without the remedy. It returns "" for an error
 // that names no damaged directory.
-func DamageFinding(err error) string {
+func DamageDescription(err error) string {
 	if d, ok := errors.AsType[*diskerr.DamageError](err); ok {
 		return d.Description()
 	}

@@ -30,8 +30,8 @@ func TestOpen_RefusesLockedDirectory(t *testing.T) {
 func TestOpen_SurvivesPowerLossDuringFirstStart(t *testing.T) {
 	for k := 1; ; k++ {
 		disk := faultfs.New(int64(k), nil)
-		disk.CrashAt(k)
-		l, _, err := OpenLog("log", Options{Open: disk.Open, writeBuffer: disktest.SmallBuffer})
+		disk.CrashAtNthOp(k)
+		l, _, err := OpenLog("log", Options{Open: disk.Open, writeBuffer: disktest.SmallWriteBuffer})
 		if err == nil {
 			l.Close()
 			if k < 10 {
@@ -39,11 +39,11 @@ func TestOpen_SurvivesPowerLossDuringFirstStart(t *testing.T) {
 			}
 			return
 		}
-		left, err := disk.PowerLoss()
+		left, err := disk.AfterPowerLoss()
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, _ = mustOpenLog(t, "log", Options{Open: left.Open, writeBuffer: disktest.SmallBuffer})
+		l, _ = mustOpenLog(t, "log", Options{Open: left.Open, writeBuffer: disktest.SmallWriteBuffer})
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 0)
 		l.Close()
 	}

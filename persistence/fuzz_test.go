@@ -16,7 +16,7 @@ func FuzzCurrent(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		p, err := decodeCurrent(b)
 		if err != nil {
-			if !errors.Is(err, diskerr.ErrBadBytes) && !errors.Is(err, diskerr.ErrNewerFormat) {
+			if !errors.Is(err, diskerr.ErrCorrupt) && !errors.Is(err, diskerr.ErrNewerFormat) {
 				t.Fatal(err)
 			}
 			return

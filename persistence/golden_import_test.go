@@ -28,9 +28,9 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(goldenImported)); err != nil {
 		t.Fatal(err)
 	}
-	standing, err := Inspect(dir, dir, Options{})
+	standing, err := InspectDataDirs(dir, dir, Options{})
 	if err != nil || standing != (DirContents{HasData: true, ImportedZxid: adopted}) {
-		t.Errorf("Inspect = %+v, %v; want data imported at %v", standing, err, adopted)
+		t.Errorf("InspectDataDirs = %+v, %v; want data imported at %v", standing, err, adopted)
 	}
 	check := func(still bool, epoch wire.Epoch) {
 		t.Helper()
@@ -38,8 +38,8 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		zxid, digest := s.Applied()
-		is, unverified := l.Imported()
+		zxid, digest := s.ZxidAndDigest()
+		is, unverified := l.ImportStatus()
 		accepted, current := l.Epochs()
 		found := fmt.Sprint(zxid, digest, is, unverified, accepted, current, l.LastZxid(), l.CommittedZxid(), l.IsIntact())
 		if want := fmt.Sprint(here, 7, still, still, 6, epoch, here+1, here+1, true); found != want {

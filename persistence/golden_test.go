@@ -47,9 +47,9 @@ const goldenLow, goldenJournal = 5, 10
 // format.
 func TestGolden_OpensEveryDiskFormat(t *testing.T) {
 	if *goldenWrite {
-		writeGolden(t, filepath.Join("testdata", fmt.Sprint("format", ldb.Format)))
+		writeGolden(t, filepath.Join("testdata", fmt.Sprint("format", ldb.LatestFormat)))
 	}
-	for format := 1; format <= ldb.Format; format++ {
+	for format := 1; format <= ldb.LatestFormat; format++ {
 		t.Run(fmt.Sprint("format", format), func(t *testing.T) {
 			dir := t.TempDir()
 			if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", fmt.Sprint("format", format)))); err != nil {
@@ -62,7 +62,7 @@ func TestGolden_OpensEveryDiskFormat(t *testing.T) {
 
 func readGolden(t *testing.T, dir string, format int) {
 	records, nodes, sessions := golden()
-	dataDirs, err := Locate(dir, "", Options{})
+	dataDirs, err := LocateActiveDirs(dir, "", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func readGolden(t *testing.T, dir string, format int) {
 	if !maps.Equal(gotNodes, nodes) || !maps.Equal(gotSessions, sessions) {
 		t.Errorf("nodes = %q, sessions = %v; want %q, %v", gotNodes, gotSessions, nodes, sessions)
 	}
-	if z, d := s.Applied(); z != records[35].Zxid || d != 0x0123456789abcdef {
+	if z, d := s.ZxidAndDigest(); z != records[35].Zxid || d != 0x0123456789abcdef {
 		t.Errorf("applied zxid = %s, digest = %x; want %s, 123456789abcdef", z, d, records[35].Zxid)
 	}
 	if want := map[int]uint8{1: 1, 2: 1, 3: 2, 4: 7}[format]; s.ClusterVersion() != want {
@@ -128,7 +128,7 @@ func writeGolden(t *testing.T, to string) {
 	}
 	records, nodes, sessions := golden()
 	dir := t.TempDir()
-	dataDirs, err := Locate(dir, "", Options{})
+	dataDirs, err := LocateActiveDirs(dir, "", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestGolden_OpensSnapshotReceivedByEarlierRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	check()
-	if d, err := Locate(dir, "", Options{}); err != nil || filepath.Base(d.Snapshot) != "state.3" {
+	if d, err := LocateActiveDirs(dir, "", Options{}); err != nil || filepath.Base(d.Snapshot) != "state.3" {
 		t.Errorf("active directories = %v, %v; want the snapshot in state.3", d, err)
 	}
 }

@@ -18,12 +18,12 @@ func quick() Options {
 	disk := faultfs.New(1, OpenFiles)
 	disk.IgnoreSync()
 	disk.IgnoreSyncDir()
-	return Options{Open: disk.Open, writeBuffer: disktest.SmallBuffer}
+	return Options{Open: disk.Open, writeBuffer: disktest.SmallWriteBuffer}
 }
 
 // onDisk returns options for a disk in memory.
 func onDisk(d *faultfs.Disk) Options {
-	return Options{Open: d.Open, Files: d, writeBuffer: disktest.SmallBuffer}
+	return Options{Open: d.Open, Files: d, writeBuffer: disktest.SmallWriteBuffer}
 }
 
 // makeChunk encodes a snapshot chunk of cluster version 1 whose keys have empty values.

@@ -19,11 +19,11 @@ import (
 
 // ImportedData is the data of an Apache ZooKeeper server or of a backup, converted to a snapshot.
 type ImportedData struct {
-	*snapshot.Checkpoint                        // the complete tree and session table
-	SourceZxid                  wire.Zxid       // last zxid of the original data; Checkpoint.Zxid may be higher
-	AcceptedEpoch, CurrentEpoch wire.Epoch      // the epochs that the server starts with
-	History                     peermsg.History // an epoch history unique to this server; nil if other servers may import the same data
-	UnverifiedImport            bool            // another member may have a different tree at the same zxid
+	*snapshot.Checkpoint                             // the complete tree and session table
+	SourceZxid                  wire.Zxid            // last zxid of the original data; Checkpoint.Zxid may be higher
+	AcceptedEpoch, CurrentEpoch wire.Epoch           // the epochs that the server starts with
+	History                     peermsg.EpochHistory // an epoch history unique to this server; nil if other servers may import the same data
+	UnverifiedImport            bool                 // another member may have a different tree at the same zxid
 }
 
 // These marker files track an import. "adopting" exists while data are being imported or removed; after a crash, all
@@ -45,8 +45,8 @@ type DirContents struct {
 	ImportedZxid wire.Zxid // the last zxid of the imported data; 0 if nothing was imported
 }
 
-// Inspect reports what a server's data directories contain. It changes nothing.
-func Inspect(dataDir, dataLogDir string, o Options) (s DirContents, err error) {
+// InspectDataDirs reports what a server's data directories contain. It changes nothing.
+func InspectDataDirs(dataDir, dataLogDir string, o Options) (s DirContents, err error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	if s.HasData, err = h.hasData(); err != nil || !s.HasData {
 		return s, err
@@ -61,7 +61,7 @@ func Inspect(dataDir, dataLogDir string, o Options) (s DirContents, err error) {
 	digits, _ := strings.CutPrefix(strings.TrimSpace(string(b)), importedHeader+"0x")
 	z, err := strconv.ParseUint(digits, 16, 64)
 	if err != nil {
-		return s, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s holds %.60q", importedFile, b))
+		return s, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s holds %.60q", importedFile, b))
 	}
 	s.ImportedZxid = wire.Zxid(z)
 	return s, nil

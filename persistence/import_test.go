@@ -29,7 +29,7 @@ func adopt(o Options) error {
 // allImported opens the active generation, and reports whether the import is complete or absent. A partial import is an
 // error.
 func allImported(o Options) (bool, error) {
-	before, err := Inspect("data", "logs", o)
+	before, err := InspectDataDirs("data", "logs", o)
 	if err == nil && !before.HasData { // remove the leftovers of an interrupted import, as the next Import would
 		err = DiscardPartialImport("data", "logs", o)
 	}
@@ -44,7 +44,7 @@ func allImported(o Options) (bool, error) {
 	nodes := 0
 	err = s.Load(func(string, []byte) error { nodes++; return nil }, func(int64, []byte) error { nodes++; return nil })
 	accepted, current := l.Epochs()
-	applied, _ := s.Applied()
+	applied, _ := s.ZxidAndDigest()
 	found := fmt.Sprint(before.ImportedZxid, nodes, applied, l.TrimmedZxid(), l.CommittedZxid(), accepted, current, l.IsIntact())
 	switch {
 	case err != nil:
@@ -65,7 +65,7 @@ func TestImport_IsAtomicUnderCrashes(t *testing.T) {
 	stepsOf(t, func(*faultfs.Disk) error { return nil },
 		func(d *faultfs.Disk) error { return adopt(onDisk(d)) },
 		func(d *faultfs.Disk, step int) {
-			for _, left := range []func() (*faultfs.Disk, error){d.PowerLoss, d.PowerLoss, d.Kill} {
+			for _, left := range []func() (*faultfs.Disk, error){d.AfterPowerLoss, d.AfterPowerLoss, d.KillProcess} {
 				now, err := left()
 				if err != nil {
 					t.Fatal(err)
@@ -117,7 +117,7 @@ func TestImport_RefusesSecondImport(t *testing.T) {
 	if err := disk.WriteFile("data/troupe/"+importedFile, []byte("?")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Inspect("data", "logs", o); !errors.Is(err, diskerr.ErrDamaged) {
+	if _, err := InspectDataDirs("data", "logs", o); !errors.Is(err, diskerr.ErrDamaged) {
 		t.Errorf("got %v; want ErrDamaged", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestRemoveImport_IsAtomicUnderCrashes(t *testing.T) {
 	stepsOf(t, func(d *faultfs.Disk) error { return adopt(onDisk(d)) },
 		func(d *faultfs.Disk) error { return RemoveImport("data", "logs", onDisk(d)) },
 		func(d *faultfs.Disk, step int) {
-			for _, left := range []func() (*faultfs.Disk, error){d.PowerLoss, d.Kill} {
+			for _, left := range []func() (*faultfs.Disk, error){d.AfterPowerLoss, d.KillProcess} {
 				now, err := left()
 				if err != nil {
 					t.Fatal(err)

@@ -22,13 +22,13 @@ const (
 	before    = ".before-"
 )
 
-// MaxSetAsideDirs limits the troupe.before-* directories, which keep replaced data. At this number, a server refuses to
+// MaxReplacedDataDirs limits the troupe.before-* directories, which keep replaced data. At this number, a server refuses to
 // replace its data again.
-const MaxSetAsideDirs = 10
+const MaxReplacedDataDirs = 10
 
-// UnusedAsideSuffix returns the suffix for a new troupe.before-* directory: the time, plus a counter if that name is
+// NewReplacedDataSuffix returns the suffix for a new troupe.before-* directory: the time, plus a counter if that name is
 // taken in one of dataDirs.
-func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
+func NewReplacedDataSuffix(now time.Time, dataDirs ...string) string {
 	taken := func(suffix string) bool {
 		for _, dir := range dataDirs {
 			for _, name := range []string{metadata.DirName, "version-2"} {
@@ -47,19 +47,19 @@ func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
 	return suffix
 }
 
-// QuarantineOldData arranges that the server's current data are moved aside instead of deleted when the received
-// snapshot replaces them. It returns their future directory in dataDir. It fails if MaxSetAsideDirs such directories
+// KeepReplacedData arranges that the server's current data are moved aside instead of deleted when the received
+// snapshot replaces them. It returns their future directory in dataDir. It fails if MaxReplacedDataDirs such directories
 // exist: they may hold the last copy of some writes, so only an operator may remove them.
-func (in *IncomingSnapshot) QuarantineOldData() (dir string, err error) {
+func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
 	data, log := filepath.Dir(in.home.data), filepath.Dir(in.home.log)
 	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
 	if err != nil {
 		return "", err
 	}
-	if len(kept) >= MaxSetAsideDirs {
+	if len(kept) >= MaxReplacedDataDirs {
 		return "", fmt.Errorf("%s already has %d directories %s%s* with replaced data: remove those that you no longer need", data, len(kept), metadata.DirName, before)
 	}
-	in.aside = UnusedAsideSuffix(time.Now(), data, log)
+	in.aside = NewReplacedDataSuffix(time.Now(), data, log)
 	return in.home.data + in.aside, nil
 }
 
@@ -72,17 +72,17 @@ func (in *IncomingSnapshot) noteAside() error {
 	if err != nil {
 		return err
 	}
-	return metadata.AsideFile.Write(in.home.meta(), fmt.Sprintf(asideForm, used, in.aside))
+	return metadata.PendingMoveFile.Write(in.home.meta(), fmt.Sprintf(asideForm, used, in.aside))
 }
 
 // moveAside completes the pending move of replaced data that the metadata file "aside" records. If that file names the
-// active generation p, the data were never replaced, and nothing is moved. The moved data remain readable by Inspect
+// active generation p, the data were never replaced, and nothing is moved. The moved data remain readable by InspectDataDirs
 // and Open.
 func (h dataDirs) moveAside(p generation) error {
 	if _, real := h.files.(durable.OS); !real {
 		return nil // nothing can be moved in a read-only view or on an in-memory disk
 	}
-	text, err := metadata.AsideFile.Read(h.meta())
+	text, err := metadata.PendingMoveFile.Read(h.meta())
 	if err != nil || text == "" {
 		return err
 	}
@@ -93,7 +93,7 @@ func (h dataDirs) moveAside(p generation) error {
 			return fmt.Errorf("move replaced data aside: %w", err)
 		}
 	}
-	return errors.Join(h.files.RemoveAll(filepath.Join(h.data, metadata.AsideFile.Name)), h.files.SyncDir(h.data))
+	return errors.Join(h.files.RemoveAll(filepath.Join(h.data, metadata.PendingMoveFile.Name)), h.files.SyncDir(h.data))
 }
 
 // move renames the snapshot and log directories of generation p into data directories with the given suffix, and copies
@@ -110,7 +110,7 @@ func (h dataDirs) move(p generation, suffix string) error {
 		if err := durable.MakeDir(to); err != nil {
 			return err
 		}
-		for _, file := range []string{metadata.VotersFile.Name, metadata.MembershipFile.Name, metadata.RestoredFile.Name, importedFile} {
+		for _, file := range []string{metadata.QuorumRulesFile.Name, metadata.MembershipFile.Name, metadata.RestoreRecordFile.Name, importedFile} {
 			b, err := h.files.ReadFile(filepath.Join(entry.from, file))
 			if err == nil {
 				err = h.files.WriteFile(filepath.Join(to, file), b)

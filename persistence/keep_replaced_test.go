@@ -18,25 +18,25 @@ import (
 // must move aside. Both the old and the new log have an epoch history.
 const goldenKept = "testdata/kept1"
 
-var keptTerms = peermsg.History{{First: 1, Number: 1 << 60}, {First: 2, Number: 7}}
+var keptTerms = peermsg.EpochHistory{{First: 1, Number: 1 << 60}, {First: 2, Number: 7}}
 
 // keep replaces a server's data by a received snapshot, and asks for the old data to be moved aside.
 func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	t.Helper()
 	oldPair(t, dataDir, logDir, Options{})
 	s, l, _, err := Open(dataDir, logDir, Options{})
-	if err := errors.Join(err, l.SetHistory(keptTerms), s.Close(), l.Close()); err != nil {
+	if err := errors.Join(err, l.SetEpochHistory(keptTerms), s.Close(), l.Close()); err != nil {
 		t.Fatal(err)
 	}
 	in, err := ReceiveSnapshot(dataDir, logDir, Options{}, received, 77)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if dir, err = in.QuarantineOldData(); err != nil {
+	if dir, err = in.KeepReplacedData(); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range chunksOf(t, 10, 300) {
-		if err := in.Put(c); err != nil {
+		if err := in.PutChunk(c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -54,7 +54,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 			t.Fatalf("new generation active = %v, %v; want true", renewed, err)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(dataDir, metadata.DirName, metadata.AsideFile.Name)); err == nil {
+	if _, err := os.Stat(filepath.Join(dataDir, metadata.DirName, metadata.PendingMoveFile.Name)); err == nil {
 		t.Error("the file aside is still there")
 	}
 	data, log := t.TempDir(), t.TempDir()
@@ -67,7 +67,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 		t.Fatal(err)
 	}
 	renewed, err := whichPair(data, log, Options{}, func(l *wal.Log) error {
-		if h := l.History(); !slices.Equal(h, keptTerms) {
+		if h := l.EpochHistory(); !slices.Equal(h, keptTerms) {
 			return fmt.Errorf("terms %v", h)
 		}
 		return nil
@@ -108,7 +108,7 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.QuarantineOldData(); err != nil {
+	if _, err := in.KeepReplacedData(); err != nil {
 		t.Fatal(err)
 	}
 	if err := in.noteAside(); err != nil {
@@ -127,7 +127,7 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
-	for i := range MaxSetAsideDirs {
+	for i := range MaxReplacedDataDirs {
 		if err := os.Mkdir(filepath.Join(dir, fmt.Sprint("troupe.before-", i)), 0o750); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.QuarantineOldData(); err == nil || !strings.Contains(err.Error(), "remove") {
+	if _, err := in.KeepReplacedData(); err == nil || !strings.Contains(err.Error(), "remove") {
 		t.Errorf("got %v; want an error that mentions 'remove'", err)
 	}
 	if err := in.Abort(); err != nil {
@@ -158,7 +158,7 @@ func TestGolden_CompletesPendingDataMoveOfEarlierRelease(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(goldenKept)); err != nil {
 		t.Fatal(err)
 	}
-	text, err := metadata.AsideFile.Read(metadata.DirOf(dir, nil))
+	text, err := metadata.PendingMoveFile.Read(metadata.DirOf(dir, nil))
 	if err != nil {
 		t.Fatal(err)
 	}

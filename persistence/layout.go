@@ -41,10 +41,10 @@ func (h dataDirs) directories(p generation) Directories {
 	return Directories{filepath.Join(h.data, p.name(stateName)), filepath.Join(h.log, p.name(logName))}
 }
 
-// Locate returns the directories of the active snapshot and log, or those where Open will create them. It changes
-// nothing. An empty dataLogDir means dataDir. If the active generation cannot be determined, Locate returns an
+// LocateActiveDirs returns the directories of the active snapshot and log, or those where Open will create them. It changes
+// nothing. An empty dataLogDir means dataDir. If the active generation cannot be determined, LocateActiveDirs returns an
 // ErrDamaged or an ErrNewerFormat.
-func Locate(dataDir, dataLogDir string, o Options) (Directories, error) {
+func LocateActiveDirs(dataDir, dataLogDir string, o Options) (Directories, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, _, err := h.inUse()
 	return h.directories(p), err
@@ -78,7 +78,7 @@ func (h dataDirs) inUse() (p generation, named bool, err error) {
 func (h dataDirs) checkNamed(p generation) error {
 	return h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if !found[p] {
-			return diskerr.NewDamageError(dir, diskerr.BadBytes("%s is missing, although file %s names it as active", p.name(kind), h.current()))
+			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active", p.name(kind), h.current()))
 		}
 		return nil
 	})
@@ -92,7 +92,7 @@ func (h dataDirs) checkUnnamed() error {
 	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if kind == logName && begun && !found[firstGeneration] {
 			d := h.directories(firstGeneration)
-			return diskerr.NewDamageError(d.Log, diskerr.BadBytes("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
+			return diskerr.NewDamageError(d.Log, diskerr.Corruptf("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
 		}
 		begun = found[firstGeneration]
 		first = first && found[firstGeneration]
@@ -104,7 +104,7 @@ func (h dataDirs) checkUnnamed() error {
 		return nil
 	})
 	if err == nil && other != "" && !first {
-		return diskerr.NewDamageError(other, diskerr.BadBytes("file %s, which names the active snapshot and log, is missing", h.current()))
+		return diskerr.NewDamageError(other, diskerr.Corruptf("file %s, which names the active snapshot and log, is missing", h.current()))
 	}
 	return err
 }
@@ -171,8 +171,8 @@ func (h dataDirs) clear(p generation) error {
 	})
 }
 
-// CheckNoZooKeeperData returns an ErrZooKeeperData if the directories have Apache ZooKeeper's data and none of
-// Troupe's: starting with an empty tree would look like data loss. It also returns the errors of Locate.
+// CheckNoZooKeeperData returns an ErrUnimportedZooKeeperData if the directories have Apache ZooKeeper's data and none of
+// Troupe's: starting with an empty tree would look like data loss. It also returns the errors of LocateActiveDirs.
 func CheckNoZooKeeperData(dataDir, dataLogDir string) error {
 	if begun, err := dataDirsOf(dataDir, dataLogDir, nil).hasData(); err != nil || begun {
 		return err
@@ -193,7 +193,7 @@ func CheckNoZooKeeperData(dataDir, dataLogDir string) error {
 }
 
 func errZooKeeperData(name string) error {
-	return diskerr.New(fmt.Sprintf("%s is data of an Apache ZooKeeper, and is not served as an empty tree: start a server on it first, which takes it over", name), diskerr.ErrZooKeeperData)
+	return diskerr.New(fmt.Sprintf("%s is data of an Apache ZooKeeper, and is not served as an empty tree: start a server on it first, which takes it over", name), diskerr.ErrUnimportedZooKeeperData)
 }
 
 // zookeeperFile returns the path of one of ZooKeeper's logs or snapshots in

@@ -17,9 +17,9 @@ func TestLocate_ReturnsSnapshotAndLogDirectories(t *testing.T) {
 		{"/d", "/l", "/d/troupe/state", "/l/troupe/log"},
 		{"d", "d", "d/troupe/state", "d/troupe/log"},
 	} {
-		d, err := Locate(c.dataDir, c.dataLogDir, Options{Files: faultfs.New(1, nil)})
+		d, err := LocateActiveDirs(c.dataDir, c.dataLogDir, Options{Files: faultfs.New(1, nil)})
 		if err != nil || d.Snapshot != c.state || d.Log != c.log {
-			t.Errorf("Locate(%q, %q) = %q, %v; want %q and %q", c.dataDir, c.dataLogDir, d, err, c.state, c.log)
+			t.Errorf("LocateActiveDirs(%q, %q) = %q, %v; want %q and %q", c.dataDir, c.dataLogDir, d, err, c.state, c.log)
 		}
 	}
 }
@@ -44,10 +44,10 @@ func TestCheckNoZooKeeperData_RefusesZooKeeperFiles(t *testing.T) {
 	touch(d + "/version-2/acceptedEpoch")
 	check("epochs without data", d, l, nil)
 	touch(l + "/version-2/log.100000001")
-	check("a log", d, l, diskerr.ErrZooKeeperData)
+	check("a log", d, l, diskerr.ErrUnimportedZooKeeperData)
 	check("a log elsewhere", d, "", nil)
 	touch(d + "/version-2/snapshot.0")
-	check("a snapshot", d, "", diskerr.ErrZooKeeperData)
+	check("a snapshot", d, "", diskerr.ErrUnimportedZooKeeperData)
 	if err := CheckNoZooKeeperData(d, ""); !strings.Contains(err.Error(), "snapshot.0") || !strings.Contains(err.Error(), "start a server") {
 		t.Errorf("the message does not say what was found, and what to do: %v", err)
 	}
@@ -99,7 +99,7 @@ func TestOpen_LocksSnapshotAndLogAgainstOtherProcesses(t *testing.T) {
 	if _, _, _, err := Open(dir, "", Options{}); !errors.Is(err, diskerr.ErrInUse) {
 		t.Errorf("opened twice: %v; want ErrInUse", err)
 	}
-	if err := in.Put(chunksOf(t, 10, 1<<20)[0]); err != nil {
+	if err := in.PutChunk(chunksOf(t, 10, 1<<20)[0]); err != nil {
 		t.Error(err)
 	}
 	h := dataDirsOf(dir, "", nil)

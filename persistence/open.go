@@ -31,7 +31,7 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		}
 	}
 	s, l, r, err = h.open(p, o)
-	if errors.Is(err, diskerr.ErrFull) && h.makeRoom(p, o) == nil {
+	if errors.Is(err, diskerr.ErrDiskFull) && h.makeRoom(p, o) == nil {
 		return h.open(p, o)
 	}
 	return s, l, r, err
@@ -69,9 +69,9 @@ func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Lo
 	return s, l, r, nil
 }
 
-// OpenLogInUse opens only the server's active log, with the checks of Open. Unlike OpenLog, it maintains the
+// OpenActiveLog opens only the server's active log, with the checks of Open. Unlike OpenLog, it maintains the
 // high-watermark file, which records how far the log has been synced.
-func OpenLogInUse(dataDir, dataLogDir string, o Options) (*wal.Log, error) {
+func OpenActiveLog(dataDir, dataLogDir string, o Options) (*wal.Log, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, _, err := h.inUse()
 	if err != nil {
@@ -93,8 +93,8 @@ func (h dataDirs) openLog(p generation, o Options) (l *wal.Log, r wal.Recovery, 
 // as they are.
 func OpenLog(dir string, o Options) (*wal.Log, wal.Recovery, error) { return openLog(dir, o, nil) }
 
-func openLog(dir string, o Options, mark *wal.Watermarker) (*wal.Log, wal.Recovery, error) {
-	l, r, err := wal.OpenWatermarked(dir, o.storage(), mark)
+func openLog(dir string, o Options, mark *wal.WatermarkTracker) (*wal.Log, wal.Recovery, error) {
+	l, r, err := wal.OpenWithWatermark(dir, o.storage(), mark)
 	if err == nil {
 		l.OnAppend = o.OnAppend
 	}

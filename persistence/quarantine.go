@@ -39,14 +39,14 @@ const (
 	// quarantineHeadroom determines when quarantined data are removed early: when the free disk space falls below their
 	// size plus this many bytes.
 	quarantineHeadroom = 128 << 20
-	// maxRepairsKept is the maximum number of entries in metadata.RepairsFile.
+	// maxRepairsKept is the maximum number of entries in metadata.RepairTimesFile.
 	maxRepairsKept = 100
 )
 
 // RepairTimes returns the times of the automatic repairs since the last manual repair, oldest first. A damaged file
 // counts as empty: it must not prevent a repair.
 func RepairTimes(dataDir string) (times []time.Time, err error) {
-	text, err := metadata.RepairsFile.Read(metadata.DirOf(dataDir, nil))
+	text, err := metadata.RepairTimesFile.Read(metadata.DirOf(dataDir, nil))
 	if errors.Is(err, diskerr.ErrDamaged) || errors.Is(err, diskerr.ErrNewerFormat) {
 		return nil, nil
 	}
@@ -117,7 +117,7 @@ func (h dataDirs) forgetIdentity() error {
 	if err := errors.Join(h.removeNames(h.log, p.name(logName)), h.removeNames(h.data, p.name(stateName), currentFile)); err != nil {
 		return err
 	}
-	return metadata.SetMembership(filepath.Dir(h.data), nil, metadata.Membership{SeenEnsemble: true})
+	return metadata.SetMembership(filepath.Dir(h.data), nil, metadata.Membership{EnsembleExists: true})
 }
 
 func (h dataDirs) countRepair(now time.Time) error {
@@ -129,7 +129,7 @@ func (h dataDirs) countRepair(now time.Time) error {
 	for _, t := range append(times[max(0, len(times)+1-maxRepairsKept):], now) {
 		fmt.Fprintln(&text, t.Unix())
 	}
-	return metadata.RepairsFile.Write(h.meta(), text.String())
+	return metadata.RepairTimesFile.Write(h.meta(), text.String())
 }
 
 // removeDamagedSideFiles removes the metadata files that fail their checksums. A manual repair also resets RepairTimes.
@@ -140,11 +140,11 @@ func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
 			names = append(names, f.Name)
 		}
 	}
-	if _, err := Inspect(filepath.Dir(h.data), filepath.Dir(h.log), Options{}); errors.Is(err, diskerr.ErrDamaged) {
-		names = append(names, importedFile) // the import marker must be the damaged file, since all others that Inspect reads were just rewritten
+	if _, err := InspectDataDirs(filepath.Dir(h.data), filepath.Dir(h.log), Options{}); errors.Is(err, diskerr.ErrDamaged) {
+		names = append(names, importedFile) // the import marker must be the damaged file, since all others that InspectDataDirs reads were just rewritten
 	}
 	if byOperator {
-		names = append(names, metadata.RepairsFile.Name)
+		names = append(names, metadata.RepairTimesFile.Name)
 	}
 	return h.removeNames(h.data, names...)
 }
@@ -354,10 +354,10 @@ func treeBytes(dir string) (bytes int64) {
 	return bytes
 }
 
-// GenerationToken returns an opaque value that changes whenever the server's data are replaced. It combines the file
+// DataVersionToken returns an opaque value that changes whenever the server's data are replaced. It combines the file
 // "current", which names the active snapshot and log, with the newest troupe.damaged-* directory, because a repair that
 // discards the server's id removes that file.
-func GenerationToken(dataDir string) string {
+func DataVersionToken(dataDir string) string {
 	b, _ := os.ReadFile(dataDirsOf(dataDir, "", nil).current()) // "" for the first generation, or while the file is unreadable
 	entries, _ := os.ReadDir(dataDir)                           // ReadDir sorts by name, and the names contain the time, so the newest is last
 	for _, e := range slices.Backward(entries) {
@@ -380,9 +380,9 @@ func AwaitRepair(dataDir string) error {
 	return errors.Join(err, f.Close())
 }
 
-// CheckOwner returns an error if root is about to create files among another user's data: that user's server could not
+// CheckDataDirOwner returns an error if root is about to create files among another user's data: that user's server could not
 // open them.
-func CheckOwner(dataDir string) error {
+func CheckDataDirOwner(dataDir string) error {
 	dir := dataDirsOf(dataDir, "", nil).data
 	var s syscall.Stat_t
 	if os.Geteuid() == 0 && syscall.Stat(dir, &s) == nil && s.Uid != 0 {

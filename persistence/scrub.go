@@ -27,7 +27,7 @@ func Scrub(dataDir string, s *snapshot.Snapshot, l *wal.Log, pace func(bytes int
 			all := targets()
 			i := slices.IndexFunc(all, func(t ldb.ScrubTarget) bool { return t.Dir == first.Dir })
 			if err = nil; i >= 0 { // if the database is no longer listed, it was a log segment that has been trimmed
-				all[i].Pace = pace
+				all[i].Throttle = pace
 				err = all[i].Verify()
 			}
 			if !errors.Is(err, diskerr.ErrDamaged) {

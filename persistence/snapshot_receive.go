@@ -23,7 +23,7 @@ type IncomingSnapshot struct {
 	chunks     *snapshot.Receiver
 	complete   bool // all chunks have been received
 	received   int64
-	history    peermsg.History
+	history    peermsg.EpochHistory
 	aside      string // suffix of the directory that keeps the replaced data; "" deletes them
 	switched   bool   // Finish may have activated the received snapshot, so Abort must not remove it
 }
@@ -62,9 +62,9 @@ func (h dataDirs) free() (p generation, err error) {
 	return p, err
 }
 
-// Put accepts the next chunk of an Export. The last chunk makes the snapshot durable, and closes its database.
-func (in *IncomingSnapshot) Put(chunk []byte) error {
-	complete, err := in.chunks.Put(chunk)
+// PutChunk accepts the next chunk of an Export. The last chunk makes the snapshot durable, and closes its database.
+func (in *IncomingSnapshot) PutChunk(chunk []byte) error {
+	complete, err := in.chunks.PutChunk(chunk)
 	if err != nil {
 		return fmt.Errorf("receive a snapshot: %w", err)
 	}
@@ -93,7 +93,7 @@ func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
 func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 
 // SetHistory sets the tenure history of the log that Finish creates.
-func (in *IncomingSnapshot) SetHistory(h peermsg.History) { in.history = h }
+func (in *IncomingSnapshot) SetHistory(h peermsg.EpochHistory) { in.history = h }
 
 // Finish atomically activates the received snapshot together with a new, empty log; the next Open uses them. The log
 // begins after the snapshot's zxid, which counts as committed. It stores the given epochs and cluster id, and whether

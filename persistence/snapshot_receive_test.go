@@ -88,7 +88,7 @@ func replace(dataDir, dataLogDir string, o Options, chunks [][]byte) error {
 		return err
 	}
 	for _, c := range chunks {
-		if err := in.Put(c); err != nil {
+		if err := in.PutChunk(c); err != nil {
 			return errors.Join(err, in.Abort())
 		}
 	}
@@ -107,7 +107,7 @@ func whichPair(dataDir, dataLogDir string, o Options, then func(*wal.Log) error)
 	}
 	defer func() { err = errors.Join(err, s.Close(), l.Close()) }()
 	nodes, sessions := make(map[string]string), make(map[int64]string)
-	applied, digest := s.Applied()
+	applied, digest := s.ZxidAndDigest()
 	if err := errors.Join(s.Load(
 		func(path string, v []byte) error { nodes[path] = string(v); return nil },
 		func(id int64, v []byte) error { sessions[id] = string(v); return nil }),
@@ -156,7 +156,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.Put(chunks[0]), in.Abort(), in.Abort()); err != nil || in.ReceivedBytes() != int64(len(chunks[0])) {
+	if err := errors.Join(in.PutChunk(chunks[0]), in.Abort(), in.Abort()); err != nil || in.ReceivedBytes() != int64(len(chunks[0])) {
 		t.Fatalf("Abort: %v after %d bytes; want no error after %d", err, in.ReceivedBytes(), len(chunks[0]))
 	}
 	there("state high-watermark log")
@@ -172,8 +172,8 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		state, log, _ := strings.Cut(want, " ")
-		if d, err := Locate(data, logs, Options{}); err != nil || d != (Directories{filepath.Join(data, metadata.DirName, state), filepath.Join(logs, metadata.DirName, log)}) {
-			t.Errorf("Locate = %v, %v; want the directories %s and %s", d, err, state, log)
+		if d, err := LocateActiveDirs(data, logs, Options{}); err != nil || d != (Directories{filepath.Join(data, metadata.DirName, state), filepath.Join(logs, metadata.DirName, log)}) {
+			t.Errorf("LocateActiveDirs = %v, %v; want the directories %s and %s", d, err, state, log)
 		}
 		check(true)
 		there("current " + state + " high-watermark " + log)
@@ -183,7 +183,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 		t.Fatalf("recovery = %+v, %v; want an existing, empty log", r, err)
 	}
 	defer s.Close()
-	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
+	if ends, err := l.LastZxidPerEpoch(0); err != nil || len(ends) != 0 {
 		t.Errorf("EpochEnds of an empty log = %v, %v; want none", ends, err)
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: received + 1}}, received)
@@ -202,7 +202,7 @@ func stepsOf(t *testing.T, prepare, f func(d *faultfs.Disk) error, after func(d 
 		if err := prepare(disk); err != nil {
 			t.Fatal(err)
 		}
-		disk.CrashAt(step)
+		disk.CrashAtNthOp(step)
 		err := f(disk)
 		if !disk.Crashed() {
 			if err != nil || step < 20 {
@@ -246,15 +246,15 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 		func(d *faultfs.Disk) error { return replace("data", "logs", onDisk(d), chunks) },
 		func(d *faultfs.Disk, step int) {
 			for range servertest.Rounds(1, 3) {
-				look(must(d.PowerLoss()), step, "power loss", nil)
-				killed := must(d.Kill())
+				look(must(d.AfterPowerLoss()), step, "power loss", nil)
+				killed := must(d.KillProcess())
 				var last wire.Zxid
 				renewed := look(killed, step, "kill", func(l *wal.Log) error {
 					last = max(l.LastZxid(), l.TrimmedZxid()) + 1
 					return l.Append([]schema.Entry{{Zxid: last}}, 0)
 				})
 				for range servertest.Rounds(1, 3) {
-					again := look(must(killed.PowerLoss()), step, "power loss after a kill", func(l *wal.Log) error {
+					again := look(must(killed.AfterPowerLoss()), step, "power loss after a kill", func(l *wal.Log) error {
 						if l.LastZxid() != last {
 							return wrong("%s was acknowledged, but the log ends at %s", last, l.LastZxid())
 						}
@@ -289,7 +289,7 @@ func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 			if err != nil {
 				failed++
 			}
-			left, lerr := disk.PowerLoss()
+			left, lerr := disk.AfterPowerLoss()
 			if lerr != nil {
 				t.Fatal(lerr)
 			}
@@ -317,15 +317,15 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 	}
 	refused := func(name string, chunk []byte) {
 		t.Helper()
-		if err := in.Put(chunk); !errors.Is(err, diskerr.ErrBadBytes) {
-			t.Errorf("%s: error = %v, want ErrBadBytes", name, err)
+		if err := in.PutChunk(chunk); !errors.Is(err, diskerr.ErrCorrupt) {
+			t.Errorf("%s: error = %v, want ErrCorrupt", name, err)
 		}
 	}
 	refused("nothing", nil)
 	refused("the second chunk first", chunks[1])
 	back := makeChunk(0, false, "n/b", "n/a")
 	refused("keys out of order", back)
-	if err := in.Put(chunks[0]); err != nil {
+	if err := in.PutChunk(chunks[0]); err != nil {
 		t.Fatal(err)
 	}
 	refused("the first chunk twice", chunks[0])
@@ -335,7 +335,7 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 		t.Error("Finish without the last chunk succeeded, want an error")
 	}
 	for _, c := range chunks[1:] {
-		if err := in.Put(c); err != nil {
+		if err := in.PutChunk(c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -362,11 +362,11 @@ func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	}
 	chunks := chunksOf(t, 10000, 16<<10)
 	for _, chunk := range chunks[:len(chunks)-1] {
-		if err := in.Put(chunk); err != nil {
+		if err := in.PutChunk(chunk); err != nil {
 			t.Fatal(err)
 		}
 	}
-	left, err := disk.Kill()
+	left, err := disk.KillProcess()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -413,7 +413,7 @@ func TestOpen_FullDiskAtFirstStartLeavesNoDamage(t *testing.T) {
 		}
 		return OpenFiles(dir)
 	}}
-	if _, _, _, err := Open(data, logs, o); !errors.Is(err, diskerr.ErrFull) {
+	if _, _, _, err := Open(data, logs, o); !errors.Is(err, diskerr.ErrDiskFull) {
 		t.Fatal(err)
 	}
 	startsAnew(t, data, logs)

@@ -47,8 +47,8 @@ func (h dataDirs) removeWatermark(p generation) error {
 func CheckMembershipFileExists(dataDir, dataLogDir string) error {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	w, err := h.readWatermark(0)
-	if w != nil && w.WasMember {
-		return diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s is missing, or older than the data", metadata.MembershipFile.Name))
+	if w != nil && w.HadMembershipFile {
+		return diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s is missing, or older than the data", metadata.MembershipFile.Name))
 	}
 	return err
 }
@@ -62,9 +62,9 @@ func (h dataDirs) bindingWatermark(p generation) *wal.Watermark {
 	return w
 }
 
-// watermarkerFor returns the Watermarker for the log of generation p. It reads the watermark before the log is opened,
+// watermarkerFor returns the WatermarkTracker for the log of generation p. It reads the watermark before the log is opened,
 // so that the watermark is not ahead of the log even in a read-only view of a running server.
-func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.Watermarker, error) {
+func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.WatermarkTracker, error) {
 	if o.Open != nil && o.Files == nil {
 		return nil, nil // no watermark: the log is in a custom storage, not beside the watermark file
 	}
@@ -75,6 +75,6 @@ func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.Watermarker, err
 		}
 	}
 	stored, _ := metadata.MembershipOf(filepath.Dir(h.data), o.Files) // ignore the error: a damaged membership file is reported elsewhere
-	next := wal.Watermark{Generation: uint32(p), WasMember: stored.ServerID != 0 || found != nil && found.WasMember}
-	return wal.NewWatermarker(h.watermarkPath(), o.storage(), found, next), err
+	next := wal.Watermark{Generation: uint32(p), HadMembershipFile: stored.ServerID != 0 || found != nil && found.HadMembershipFile}
+	return wal.NewWatermarkTracker(h.watermarkPath(), o.storage(), found, next), err
 }

@@ -34,7 +34,7 @@ type marked struct {
 // newMarked writes a data directory with 60 log records, and leaves its log open. If the boolean argument is true, the
 // last records are in a segment that follows a full one.
 func newMarked(t *testing.T, segments bool) *marked {
-	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
+	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallWriteBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
 	if segments {
 		m.o.segment = 8 << 10
 	}
@@ -106,7 +106,7 @@ func TestWatermark_DetectsLostWritesOnEveryOpen(t *testing.T) {
 						t.Fatalf("Open = %v, want ErrDamaged", err)
 					}
 				}
-				if got := ProvenanceOf(m.dir, ""); got.ClusterID != "ours" || got.CommittedZxid != m.records[58].Zxid {
+				if got := InspectDamagedData(m.dir, ""); got.ClusterID != "ours" || got.CommittedZxid != m.records[58].Zxid {
 					t.Errorf("provenance = %+v, want ensemble ours, committed %v", got, m.records[58].Zxid)
 				}
 			})
@@ -168,7 +168,7 @@ func TestWatermark_LiveCopyOfDataDirOpensButMayNotVote(t *testing.T) {
 	require.NoError(m, err)
 	defer state.Close()
 	defer log.Close()
-	if found.CopiedUpTo != m.records[59].Zxid || found.LastZxid != m.records[49].Zxid || log.IsIntact() {
+	if found.OriginalLastZxid != m.records[59].Zxid || found.LastZxid != m.records[49].Zxid || log.IsIntact() {
 		t.Errorf("recovery = %+v, intact = %v; want a copy with 50 of 60 records that is not intact", found, log.IsIntact())
 	}
 }
@@ -176,23 +176,23 @@ func TestWatermark_LiveCopyOfDataDirOpensButMayNotVote(t *testing.T) {
 func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	m := newMarked(t, true)
 	m.close()
-	plan := func() *Salvage {
+	plan := func() *SalvagePlan {
 		s, err := PlanSalvage(m.dir, "", func(string) (wire.Zxid, error) { return 0, diskerr.ErrDamaged })
 		require.NoError(m, err)
 		return s
 	}
-	if s := plan(); !s.Complete || s.EndZxid != m.records[59].Zxid {
-		t.Errorf("salvage of an intact log: complete = %v, end = %v; want all records", s.Complete, s.EndZxid)
+	if s := plan(); !s.NothingLost || s.LastRecoveredZxid != m.records[59].Zxid {
+		t.Errorf("salvage of an intact log: complete = %v, end = %v; want all records", s.NothingLost, s.LastRecoveredZxid)
 	}
 	require.NoError(m, os.WriteFile(m.journal(), m.older, 0o640))
 	s := plan()
-	if s.Complete || s.LoggedZxid != m.records[59].Zxid || s.EndZxid >= s.LoggedZxid || s.EndZxid < m.records[49].Zxid {
-		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.Complete, s.EndZxid, s.LoggedZxid)
+	if s.NothingLost || s.LastLoggedZxid != m.records[59].Zxid || s.LastRecoveredZxid >= s.LastLoggedZxid || s.LastRecoveredZxid < m.records[49].Zxid {
+		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.NothingLost, s.LastRecoveredZxid, s.LastLoggedZxid)
 	}
 	kept, err := s.Apply(true, time.Now())
 	require.NoError(m, err)
 	require.NoError(m, m.open())
-	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.EndZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
+	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.LastRecoveredZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
 		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.ClusterID(), len(want))
 	}
 	disktest.LastFile(t, filepath.Join(kept, logName), "segment.*")

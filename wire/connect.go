@@ -23,9 +23,9 @@ type Dialect struct {
 	Traced     bool // each request may end with a trace context
 }
 
-// ConnectExcess returns how many bytes of a connect request follow beyond its length prefix. Some versions of
+// ConnectBytesBeyondLength returns how many bytes of a connect request follow beyond its length prefix. Some versions of
 // ClickHouse's protocol send a prefix that is too small.
-func ConnectExcess(frame []byte) int {
+func ConnectBytesBeyondLength(frame []byte) int {
 	switch NewDecoder(frame).Int32() {
 	case ProtocolXid64:
 		return 1
@@ -100,7 +100,7 @@ func (e *Encoder) ConnectRequestFrame(r *ConnectRequest) {
 		e.Bool(r.ReadOnly)
 	}
 	e.EndFrame(m)
-	if more := ConnectExcess(e.buf[m+4:]); more > 0 {
+	if more := ConnectBytesBeyondLength(e.buf[m+4:]); more > 0 {
 		binary.BigEndian.PutUint32(e.buf[m:], uint32(len(e.buf)-m-4-more))
 	}
 }

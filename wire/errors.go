@@ -82,5 +82,5 @@ type because struct {
 func (b because) Error() string { return b.reason }
 func (b because) Unwrap() error { return b.code }
 
-// ErrNewer reports that data was written by a newer version of Troupe.
-var ErrNewer = errors.New("written by a newer version")
+// ErrNewerVersion reports that data was written by a newer version of Troupe.
+var ErrNewerVersion = errors.New("written by a newer version")

@@ -9,7 +9,7 @@ func TestOpCode_HasNameAndWriteFlag(t *testing.T) {
 	writes := map[OpCode]bool{OpCreate: true, OpCreate2: true, OpCreateContainer: true, OpCreateTTL: true, OpDelete: true,
 		OpDeleteContainer: true, OpSetData: true, OpSetACL: true, OpCheck: true, OpMulti: true, OpReconfig: true,
 		OpCreateSession: true, OpCloseSession: true, OpCheckNotExists: true, OpCheckStat: true, OpCreateIfNotExists: true, OpTryRemove: true,
-		OpRemoveRecursive: true, OpRaiseCounters: true, OpMultiSetACL: true}
+		OpRemoveRecursive: true, OpRaiseVersions: true, OpMultiSetACL: true}
 	names := map[string]OpCode{}
 	allOps(func(op OpCode) {
 		if op.IsWrite() != writes[op] {

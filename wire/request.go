@@ -59,8 +59,8 @@ func CreatedPath(asked string, answer Body) string {
 	return asked
 }
 
-// PathAtStart returns the path in a truncated request body, or "" if the body does not contain the whole path.
-func PathAtStart(op OpCode, body []byte) string {
+// PathFromTruncatedBody returns the path in a truncated request body, or "" if the body does not contain the whole path.
+func PathFromTruncatedBody(op OpCode, body []byte) string {
 	r := NewRequest(op)
 	if r != nil {
 		r.decode(&Decoder{buf: body})

@@ -94,12 +94,12 @@ func TestPathOf_ReturnsRequestPath(t *testing.T) {
 	}
 	body := encodeRequest(&SetData{Path: "/abc", Data: make([]byte, 100)})
 	for n, want := range map[int]string{0: "", 3: "", 7: "", 8: "/abc", 10: "/abc", 50: "/abc"} {
-		if got := PathAtStart(OpSetData, body[:n]); got != want {
+		if got := PathFromTruncatedBody(OpSetData, body[:n]); got != want {
 			t.Errorf("%d bytes begin with %q, want %q", n, got, want)
 		}
 	}
-	if got := PathAtStart(999, body); got != "" {
-		t.Errorf("PathAtStart of an unknown operation = %q, want none", got)
+	if got := PathFromTruncatedBody(999, body); got != "" {
+		t.Errorf("PathFromTruncatedBody of an unknown operation = %q, want none", got)
 	}
 }
 

@@ -47,7 +47,7 @@ func sampleRequests() []Request {
 		&ListChildren{Path: "/lc", Watch: true, Kind: EphemeralChildren}, &ListChildren{Path: "/lc", Kind: PersistentChildren, More: true, Data: true},
 		&ListRecursive{Path: "/lr", Limit: 1 << 31}, &CheckNotExists{Path: "/ne", Version: -1}, &CheckStat{Path: "/cs", Version: 3, Stat: sampleStat},
 		&Create{Kind: OpCreateIfNotExists, Path: "/ci", Data: []byte("data"), ACL: OpenACL}, &TryRemove{Path: "/tr", Version: 2}, &RemoveRecursive{Path: "/rr", Limit: 7},
-		&RaiseCounters{Path: "/rc", Version: 1, Aversion: 2, Sequence: 3}, &SetACL{Path: "/ma", ACL: sampleACL, Version: 2, InMulti: true}, &GetKind{Path: "/gk"},
+		&RaiseVersions{Path: "/rc", Version: 1, Aversion: 2, NextSequence: 3}, &SetACL{Path: "/ma", ACL: sampleACL, Version: 2, InMulti: true}, &GetNodeKind{Path: "/gk"},
 		&MultiRead{Ops: []Request{&Exists{Path: "/e"}, &GetChildren{Path: "/c", WithStat: true}, &ListChildren{Path: "/l", More: true, Stats: true}}},
 		&Multi{Ops: []Request{&CheckNotExists{Path: "/ne"}, &RemoveRecursive{Path: "/rr"}, &TryRemove{Path: "/tr"}, &CheckStat{Path: "/cs"}}},
 	}
@@ -83,7 +83,7 @@ func sampleReplies() []sampleReply {
 		{OpFilteredList, &NamesStatReply{Names: []string{"z"}, Stat: sampleStat}}, {OpCreateIfNotExists, &PathReply{"/a"}}, {OpListRecursive, &NamesReply{Names: []string{"/a/b"}}},
 		{OpListWithData, &ChildrenReply{NamesStatReply{Names: []string{"z"}, Stat: sampleStat}, []Stat{sampleStat}, [][]byte{[]byte("data")}}},
 		{OpCheckNotExists, nil}, {OpCheckStat, nil}, {OpTryRemove, nil}, {OpRemoveRecursive, nil},
-		{OpRaiseCounters, nil}, {OpMultiSetACL, &StatReply{sampleStat}}, {OpGetKind, &KindReply{TTL, 5000}},
+		{OpRaiseVersions, nil}, {OpMultiSetACL, &StatReply{sampleStat}}, {OpGetNodeKind, &NodeKindReply{TTL, 5000}},
 		{OpDelete, nil}, {OpCheck, nil}, {OpPing, nil}, {OpAuth, nil}, {OpSetWatches, nil}, {OpSetWatches2, nil},
 		{OpCheckWatches, nil}, {OpRemoveWatches, nil}, {OpCloseSession, nil},
 	}

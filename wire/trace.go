@@ -13,12 +13,12 @@ type TraceParent struct {
 	Sampled bool
 }
 
-// TraceLines is the number of lines in ClickHouse's trace context: the trace id as a UUID, the span id, the tracestate,
+// TraceContextLines is the number of lines in ClickHouse's trace context: the trace id as a UUID, the span id, the tracestate,
 // and the flags.
-const TraceLines = 4
+const TraceContextLines = 4
 
 // ParseTrace parses ClickHouse's trace context. It returns nil if the lines are malformed.
-func ParseTrace(lines [TraceLines]string) *TraceParent {
+func ParseTrace(lines [TraceContextLines]string) *TraceParent {
 	id, err := hex.DecodeString(strings.ReplaceAll(lines[0], "-", ""))
 	span, err2 := strconv.ParseUint(lines[1], 10, 64)
 	flags, err3 := strconv.ParseUint(lines[3], 10, 8)

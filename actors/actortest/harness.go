@@ -42,9 +42,9 @@ func New(t testing.TB) *Harness {
 	return s
 }
 
-// Recorder starts an actor that records the messages it receives. The name appears in failure messages. The callback,
+// NewRecorder starts an actor that records the messages it receives. The name appears in failure messages. The callback,
 // if not nil, is called for each message, so that the actor can reply.
-func (s *Harness) Recorder(name string, answer func(actor.Context)) *Recorder {
+func (s *Harness) NewRecorder(name string, answer func(actor.Context)) *Recorder {
 	r := &Recorder{t: s.t, name: name, got: make(chan any, 1000)}
 	r.PID = s.system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) { r.receive(c, answer) }))
 	return r
@@ -99,11 +99,11 @@ func NextMessage[T any](r *Recorder) T {
 	}
 }
 
-// Senders returns fake connections to the given peers. What the actor sends to a peer goes to that peer's Recorder.
-func (s *Harness) Senders(ids ...wire.ServerID) (*role.Senders, map[wire.ServerID]*Recorder) {
+// FakePeerSenders returns fake connections to the given peers. What the actor sends to a peer goes to that peer's Recorder.
+func (s *Harness) FakePeerSenders(ids ...wire.ServerID) (*role.Senders, map[wire.ServerID]*Recorder) {
 	senders, servers := &role.Senders{}, map[wire.ServerID]*Recorder{}
 	for _, id := range ids {
-		servers[id] = s.Recorder(fmt.Sprint("server ", id), nil)
+		servers[id] = s.NewRecorder(fmt.Sprint("server ", id), nil)
 		senders.Set(id, servers[id].PID)
 	}
 	return senders, servers
@@ -117,7 +117,7 @@ func NextPeerMessage[T peermsg.PeerMessage](r *Recorder) T {
 	if len(send.Messages) != 1 {
 		r.t.Fatalf("%s got %d messages in one send, want 1", r.name, len(send.Messages))
 	}
-	m, err := peermsg.UnpackPeer(send.Messages[0])
+	m, err := peermsg.UnpackMessage(send.Messages[0])
 	if err != nil {
 		r.t.Fatal(err)
 	}

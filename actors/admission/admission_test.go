@@ -52,7 +52,7 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 	}
 	meanwhile()
 	wg.Wait()
-	time.Sleep(2 * stallAfter) // let the stall timer expire
+	time.Sleep(2 * stallTimeout) // let the stall timer expire
 	return done
 }
 
@@ -98,7 +98,7 @@ func TestController_RateLimitHoldsAcrossConnectionsAndIsReloaded(t *testing.T) {
 func TestController_RepliesCountAgainstTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := open(New(Options{MaxOutstanding: 1000, Policy: fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 100}}}), "10.0.0.1")
-		conn.ChargeAndRelease(300 * fair.UnitBytes)
+		conn.ChargeBytesAndRelease(300 * fair.UnitBytes)
 		if a, _ := conn.Admit(Batch{Requests: 1, Operations: 1, IsControlRequest: true}, time.Now()); a.ThrottledFor != 0 {
 			t.Errorf("a ping waited %v, want 0", a.ThrottledFor)
 		}
@@ -112,9 +112,9 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{MaxOutstanding: 1 << 20})
 		stuck, other := open(c, "10.0.0.1"), open(c, "10.0.0.2")
-		stuck.Admit(reads(c.narrow), time.Now())
+		stuck.Admit(reads(c.contendedCPUCapacity), time.Now())
 		for i := range 100 {
-			want := map[int]time.Duration{0: stallAfter}[i]
+			want := map[int]time.Duration{0: stallTimeout}[i]
 			a, ok := other.Admit(reads(MaxBatchCost), time.Now())
 			if !ok || a.QueuedFor != want {
 				t.Fatalf("batch %d of another client waited %v (admitted: %v), want %v", i, a.QueuedFor, ok, want)
@@ -124,7 +124,7 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 		if stuck.Close(); c.stale != 0 || c.LaneUsage(LaneCPU) != 0 {
 			t.Errorf("%d stale units of %d are left, want none", c.stale, c.LaneUsage(LaneCPU))
 		}
-		time.Sleep(2 * stallAfter) // let the stall timer expire
+		time.Sleep(2 * stallTimeout) // let the stall timer expire
 	})
 }
 
@@ -165,12 +165,12 @@ func TestMemoryPressure_LargestConsumerIsRefusedThenEvicted(t *testing.T) {
 		}
 		hold("same address", 1)
 		hold("other", 10)
-		if hold("leaker", 35); conns["leaker"].IsRefused(Watches) {
+		if hold("leaker", 35); conns["leaker"].IsRefusedForMemory(Watches) {
 			t.Error("refused at 76 %, want no refusal below 80 %")
 		}
 		hold("leaker", 40)
 		for name, conn := range conns {
-			if got := conn.IsRefused(Watches); got != (name == "leaker") || conn.IsRefused(Ephemerals) || conn.CheckNewSession() != nil {
+			if got := conn.IsRefusedForMemory(Watches); got != (name == "leaker") || conn.IsRefusedForMemory(Ephemerals) || conn.CheckNewSession() != nil {
 				t.Errorf("%s: watches refused = %v, want only the leaker's watches refused", name, got)
 			}
 		}
@@ -196,11 +196,11 @@ func TestMemoryPressure_SparesClientsWithStableUsage(t *testing.T) {
 	conn.ReportUsage(ResourceAmount{6000, 6e6}, ResourceAmount{}, ResourceAmount{})
 	c.tick(time.Minute)
 	needed = 95e6
-	if c.tick(2 * time.Minute); conn.IsRefused(Watches) {
+	if c.tick(2 * time.Minute); conn.IsRefusedForMemory(Watches) {
 		t.Error("a client with stable usage of 6 % of the memory is refused, want it allowed")
 	}
 	conn.ReportUsage(ResourceAmount{8500, 85e5}, ResourceAmount{}, ResourceAmount{})
-	if c.tick(3 * time.Minute); !conn.IsRefused(Watches) {
+	if c.tick(3 * time.Minute); !conn.IsRefusedForMemory(Watches) {
 		t.Error("a client whose usage grew by 2.5 % under memory pressure is allowed, want it refused")
 	}
 }
@@ -224,14 +224,14 @@ func TestMemory_LeakedSessionsCountUntilTheyTimeOut(t *testing.T) {
 }
 
 func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
-	table, rnd := PathTable{}, rand.New(rand.NewPCG(1, 1))
+	table, rnd := PathUsageTable{}, rand.New(rand.NewPCG(1, 1))
 	for i := range 20_000 {
 		table.Add(PathUsage{Path: []string{"/app/hot", fmt.Sprint("/jobs/queue/", rnd.Int())}[i%2], Requests: 1})
 		if len(table) > maxPaths {
-			table.CollapseTo(maxPaths / 4)
+			table.CollapseToMaxRows(maxPaths / 4)
 		}
 	}
-	table.CollapseTo(10)
+	table.CollapseToMaxRows(10)
 	rows, sum := table.Rows(), 0.0
 	for _, u := range rows {
 		sum += u.Requests
@@ -269,8 +269,8 @@ func TestController_ReplicatedWritesActivateFairScheduling(t *testing.T) {
 		c := New(Options{MaxOutstanding: 1000})
 		open(c, "10.0.0.1").Admit(reads(1), time.Now())
 		for _, writer := range []string{"10.0.0.1", "10.0.0.2"} {
-			c.ObserveCommit([]wire.ID{{Scheme: "ip", ID: writer}})
-			if got, want := c.Contended(), writer != "10.0.0.1"; got != want {
+			c.ObserveReplicatedWrite([]wire.ID{{Scheme: "ip", ID: writer}})
+			if got, want := c.IsContended(), writer != "10.0.0.1"; got != want {
 				t.Errorf("contended after a write of %s = %v, want %v", writer, got, want)
 			}
 		}

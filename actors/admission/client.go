@@ -8,8 +8,8 @@ import (
 	"troupe/cluster/fair"
 )
 
-// forgetAfter is how long a client without connections stays in the statistics.
-const forgetAfter = 10 * time.Second
+// idleClientTTL is how long a client without connections stays in the statistics.
+const idleClientTTL = 10 * time.Second
 
 // client holds the scheduling state and the usage counters of one fair.Client, which is an authenticated user or an IP
 // address. Controller.mu guards all fields except the atomic ones.
@@ -28,9 +28,9 @@ type client struct {
 	counters [counters]float64
 	rates    [counters]rate
 
-	held     ResourceUsage // resources held by the client's connections and detached sessions
-	usual    int64         // baseline: bytes held at the last tick without memory pressure
-	detached []detached    // sessions without a connection, in order of expiry
+	held          ResourceUsage // resources held by the client's connections and detached sessions
+	baselineBytes int64         // baseline: bytes held at the last tick without memory pressure
+	detached      []detached    // sessions without a connection, in order of expiry
 }
 
 // counter identifies one of the usage counters of a client.
@@ -92,7 +92,7 @@ func (cl *client) forgettable(now time.Duration) bool {
 			return false
 		}
 	}
-	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > forgetAfter && cl.bucket.Delay(now) == 0
+	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > idleClientTTL && cl.bucket.Delay(now) == 0
 }
 
 // rate is an exponential moving average of a counter's increase per second.

@@ -10,9 +10,9 @@ import (
 	"troupe/wire"
 )
 
-// WaitTick is how often a reader goroutine that is blocked by admission control calls Hooks.OnWaiting. In a fair queue
+// WaitCallbackInterval is how often a reader goroutine that is blocked by admission control calls Hooks.OnWaiting. In a fair queue
 // the interval is longer for sessions with a long timeout: see ticksPerTimeout.
-const WaitTick = 200 * time.Millisecond
+const WaitCallbackInterval = 200 * time.Millisecond
 
 const ticksPerTimeout = 16
 
@@ -27,7 +27,7 @@ const (
 
 // Hooks are the callbacks from a Conn to its network connection. Any of them may be nil.
 type Hooks struct {
-	// OnWaiting is called periodically (see WaitTick) on the reader goroutine while a batch waits for admission. If the
+	// OnWaiting is called periodically (see WaitCallbackInterval) on the reader goroutine while a batch waits for admission. If the
 	// batch is waiting for the client's rate limit, returning true exempts the batch from that limit.
 	OnWaiting func(now time.Time, rateLimited bool) (waive bool)
 	// Evict closes the connection. It must not block.
@@ -54,7 +54,7 @@ type Conn struct {
 	requests int64
 	rate     rate
 	usage    fair.Usage
-	shut     bool // the connection has stopped admitting requests
+	stopped  bool // the connection has stopped admitting requests
 	closed   bool
 	evicted  bool
 }
@@ -66,24 +66,24 @@ type Grant struct {
 	lane  Lane
 	epoch uint32 // number of CPU lane stalls when the grant was issued; a later stall makes the grant stale
 	cost  int
-	// prepaid is the part of cost that is an estimate of the reply bytes. ChargeAndRelease replaces the estimate with
+	// prepaid is the part of cost that is an estimate of the reply bytes. ChargeBytesAndRelease replaces the estimate with
 	// the actual cost.
 	prepaid int
 }
 
-// Bytes returns the number of reply bytes that were charged in advance as part of the grant.
-func (g Grant) Bytes() int { return g.prepaid * fair.UnitBytes }
+// PrepaidBytes returns the number of reply bytes that were charged in advance as part of the grant.
+func (g Grant) PrepaidBytes() int { return g.prepaid * fair.UnitBytes }
 
 // Batch describes a group of requests from one connection that are admitted together.
 type Batch struct {
-	Requests, Writes int
-	Operations       int // the sum of wire.Cost
-	Bytes            int
-	ReplyCost        int  // estimated cost of the replies' bytes
-	AnsweredLocally  bool // this server answers all of the requests at once, without the leader
-	IsControlRequest bool // a single ping, auth or close request, which normally bypasses the queue
-	AlreadyThrottled bool // a large request that was already charged to the rate limit by Conn.Throttle
-	NewSession       bool // a connect request that creates a session
+	Requests, Writes   int
+	Operations         int // the sum of wire.Cost
+	Bytes              int
+	ReplyCost          int  // estimated cost of the replies' bytes
+	AnsweredLocally    bool // this server answers all of the requests at once, without the leader
+	IsControlRequest   bool // a single ping, auth or close request, which normally bypasses the queue
+	AlreadyRateLimited bool // a large request that was already charged to the rate limit by Conn.Throttle
+	NewSession         bool // a connect request that creates a session
 }
 
 // waiter is a request in a lane's queue.
@@ -96,7 +96,7 @@ type waiter struct {
 
 // admitted delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
 func (w *waiter) admitted() bool {
-	wanted := !w.conn.shut
+	wanted := !w.conn.stopped
 	if wanted {
 		w.conn.hold(&w.grant)
 	}
@@ -162,9 +162,9 @@ func (n *Conn) assign(now time.Duration) {
 	n.client.Store(to)
 }
 
-// MaxBatch returns the maximum cost of the connection's next batch. A rate-limited client gets small batches, so that
+// BatchCostLimit returns the maximum cost of the connection's next batch. A rate-limited client gets small batches, so that
 // its connections share the limit fairly and its replies are evenly paced.
-func (n *Conn) MaxBatch() int {
+func (n *Conn) BatchCostLimit() int {
 	const batchesPerSecond = 100
 	if limit := n.client.Load().limit.Load(); limit > 0 {
 		return int(min(max(limit/batchesPerSecond, 1), MaxBatchCost))
@@ -172,17 +172,17 @@ func (n *Conn) MaxBatch() int {
 	return MaxBatchCost
 }
 
-// Admission is the result of Admit.
-type Admission struct {
+// Result is the result of Admit.
+type Result struct {
 	Grant
 	QueuedFor, ThrottledFor time.Duration // time spent in the fair queue, and waiting for the client's rate limit
 }
 
 // Admit blocks until the rate limit and the fair queue let a batch enter the server. at is the time when the batch was
 // read from the socket. ok is false if the connection has stopped admitting requests.
-func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
+func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 	c, price := n.c, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
-	if cl := n.client.Load(); !b.IsControlRequest && !b.NewSession && !b.AlreadyThrottled && cl.limit.Load() > 0 {
+	if cl := n.client.Load(); !b.IsControlRequest && !b.NewSession && !b.AlreadyRateLimited && cl.limit.Load() > 0 {
 		if a.ThrottledFor, ok = n.throttle(cl, price); !ok {
 			return a, false
 		}
@@ -191,10 +191,10 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	c.mu.Lock()
 	cl := n.client.Load()
 	n.count(cl, b, price)
-	if b.AlreadyThrottled && cl.limit.Load() > 0 {
+	if b.AlreadyRateLimited && cl.limit.Load() > 0 {
 		cl.bucket.Spend(float64(b.Operations), time.Since(c.started))
 	}
-	if ok = !n.shut; !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
+	if ok = !n.stopped; !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
 		c.mu.Unlock()
 		return a, ok
 	}
@@ -206,7 +206,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	}
 	a.Grant = n.price(b)
 	heavy := c.contended.Load() && a.lane == LaneCPU && (cl.bursts(now) || a.cost >= yieldCost)
-	w, interval := n.acquire(&a.Grant), max(WaitTick, n.timeout/ticksPerTimeout)
+	w, interval := n.acquire(&a.Grant), max(WaitCallbackInterval, n.timeout/ticksPerTimeout)
 	if b.NewSession {
 		interval = 0 // no keep-alive callbacks: there is no session yet, and tens of thousands of connections may be waiting
 	}
@@ -253,7 +253,7 @@ func (n *Conn) price(b Batch) Grant {
 	switch {
 	case !n.c.contended.Load():
 	case b.NewSession:
-		g.lane = Connects
+		g.lane = LaneConnects
 	case lane == LaneCPU:
 		g.cost, g.prepaid = cost+b.ReplyCost+b.Bytes/fair.UnitBytes+batchOverhead, b.ReplyCost
 	default:
@@ -264,13 +264,13 @@ func (n *Conn) price(b Batch) Grant {
 
 func (n *Conn) grant(lane Lane, cost int) Grant {
 	if n.c.Policy().Disabled {
-		return Grant{owner: &n.c.everyone, lane: lane, cost: cost}
+		return Grant{owner: &n.c.sharedClient, lane: lane, cost: cost}
 	}
 	return Grant{owner: n.client.Load(), lane: lane, cost: cost}
 }
 
 // throttle blocks until the client's rate limit allows a batch. The client's connections proceed one at a time, in
-// order of arrival. The first in line rechecks the token bucket every WaitTick, so that a reloaded limit applies at
+// order of arrival. The first in line rechecks the token bucket every WaitCallbackInterval, so that a reloaded limit applies at
 // once.
 func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok bool) {
 	start, gate := time.Now(), cl.gate
@@ -281,7 +281,7 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 		n.c.mu.Lock()
 		defer n.c.mu.Unlock()
 		cl.counters[waitSeconds] += waited.Seconds()
-		n.c.totals.Throttled += waited
+		n.c.totals.ThrottledTime += waited
 	}()
 	select {
 	case gate <- struct{}{}:
@@ -293,11 +293,11 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 		if shut || delay == 0 {
 			return waited, !shut
 		}
-		// Call OnWaiting before the first sleep too, so that exempted batches are not each delayed by a WaitTick.
+		// Call OnWaiting before the first sleep too, so that exempted batches are not each delayed by a WaitCallbackInterval.
 		if n.hooks.OnWaiting != nil && n.hooks.OnWaiting(start.Add(waited), true) {
 			return waited, true
 		}
-		timer := time.NewTimer(min(delay, WaitTick))
+		timer := time.NewTimer(min(delay, WaitCallbackInterval))
 		select {
 		case gate <- struct{}{}:
 			gate = nil
@@ -313,8 +313,8 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration, shut bool) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
-	if !first || n.shut {
-		return WaitTick, n.shut
+	if !first || n.stopped {
+		return WaitCallbackInterval, n.stopped
 	}
 	now := time.Since(n.c.started)
 	if delay = cl.bucket.Delay(now); delay == 0 {
@@ -323,11 +323,11 @@ func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration
 	return delay, false
 }
 
-// Acquire blocks until it gets capacity in a lane. While it waits, it calls tick, if not nil, every WaitTick. It
+// Acquire blocks until it gets capacity in a lane. While it waits, it calls tick, if not nil, every WaitCallbackInterval. It
 // returns false if the connection has stopped admitting requests.
 func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bool) {
 	n.c.mu.Lock()
-	if n.shut {
+	if n.stopped {
 		n.c.mu.Unlock()
 		return Grant{}, false
 	}
@@ -337,7 +337,7 @@ func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bo
 	if w == nil {
 		return g, true
 	}
-	_, ok := n.await(w, WaitTick, tick)
+	_, ok := n.await(w, WaitCallbackInterval, tick)
 	return w.grant, ok
 }
 
@@ -345,7 +345,7 @@ func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bo
 func (n *Conn) TryAcquire(lane Lane, cost int) (Grant, bool) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
-	if g := n.grant(lane, cost); !n.shut && n.tryAcquire(&g) {
+	if g := n.grant(lane, cost); !n.stopped && n.tryAcquire(&g) {
 		return g, true
 	}
 	return Grant{}, false
@@ -391,7 +391,7 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 			n.c.mu.Lock()
 			defer n.c.mu.Unlock()
 			n.client.Load().counters[waitSeconds] += waited.Seconds()
-			n.c.totals.Queued += waited
+			n.c.totals.QueuedTime += waited
 			return waited, ok
 		case now := <-ticks:
 			if n.hooks.OnWaiting != nil && !n.IsStopped() {
@@ -404,25 +404,25 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 	}
 }
 
-// TryEventTurn acquires CPU capacity for writing watch events to the socket. Unlike AcquireWriteTurn, it returns false
+// TryAcquireEventWrite acquires CPU capacity for writing watch events to the socket. Unlike RequestSocketWrite, it returns false
 // instead of queueing.
-func (n *Conn) TryEventTurn() (Grant, bool) {
+func (n *Conn) TryAcquireEventWrite() (Grant, bool) {
 	if !n.c.contended.Load() {
 		return Grant{}, true
 	}
 	return n.TryAcquire(LaneCPU, eventCost)
 }
 
-// AcquireWriteTurn asks the fair scheduler for permission to write to the socket, without blocking. If it returns
+// RequestSocketWrite asks the fair scheduler for permission to write to the socket, without blocking. If it returns
 // false, the caller may write at once and holds no grant. Otherwise the callback delivers the grant; it must not block
 // or call the Controller. bulk is true for a full batch of replies, and false for watch events only.
-func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
+func (n *Conn) RequestSocketWrite(bulk bool, turn func(Grant)) (wait bool) {
 	c := n.c
 	if !c.contended.Load() {
 		return false
 	}
 	c.mu.Lock()
-	if n.shut {
+	if n.stopped {
 		c.mu.Unlock()
 		return false
 	}

@@ -24,8 +24,8 @@ const (
 	// LaneWrites admits writes, and other requests that wait for the leader or for an earlier write. The leader then
 	// applies fair scheduling again, across the writes of all servers: see fair.WriteScheduler.
 	LaneWrites
-	// Connects admits session creation under contention, so that a connection storm does not delay writes.
-	Connects
+	// LaneConnects admits session creation under contention, so that a connection storm does not delay writes.
+	LaneConnects
 	// LaneLargeRequests admits the bytes of large requests in flight.
 	LaneLargeRequests
 	// LaneFastUploads and LaneSlowUploads admit the bytes of large requests that are still being received.
@@ -41,12 +41,12 @@ const (
 	MaxBatchCost = 128
 	// maxConnects is the number of sessions that may be created concurrently under contention.
 	maxConnects = 96
-	// stallAfter is how long the CPU lane may go without any capacity being released before it counts as stalled. The
+	// stallTimeout is how long the CPU lane may go without any capacity being released before it counts as stalled. The
 	// requests in it must then be blocked on something other than the CPU, so their grants become stale and no longer
 	// count against the lane's capacity under contention.
-	stallAfter = 10 * time.Millisecond
-	// tickEvery is the interval at which rates are computed and idle clients are forgotten.
-	tickEvery = time.Second
+	stallTimeout = 10 * time.Millisecond
+	// tickInterval is the interval at which rates are computed and idle clients are forgotten.
+	tickInterval = time.Second
 )
 
 // Options configure a Controller.
@@ -64,45 +64,45 @@ type Options struct {
 // Controller performs admission control and fair scheduling for all connections of a server. It is safe for concurrent
 // use.
 type Controller struct {
-	o         Options
-	started   time.Time
-	narrow    int // size of the CPU lane under contention
-	policy    atomic.Pointer[fair.Policy]
-	contended atomic.Bool // see fair.ContentionDetector; false while fairness is disabled
+	o                    Options
+	started              time.Time
+	contendedCPUCapacity int // size of the CPU lane under contention
+	policy               atomic.Pointer[fair.Policy]
+	contended            atomic.Bool // see fair.ContentionDetector; false while fairness is disabled
 
-	mu         sync.Mutex
-	lanes      [lanes]*fair.Queue[*waiter]
-	clients    map[fair.Client]*client
-	conns      map[*Conn]struct{}
-	opened     uint64
-	everyone   client // the single pseudo-client that all requests are charged to while fair scheduling is disabled
-	contention fair.ContentionDetector
-	progress   bool        // some CPU lane capacity was released since the stall timer was set
-	epoch      uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
-	stale      int         // Invariant: the total cost of unreleased CPU grants from before the last stall
-	gate       *pollGate   // nil unless Start has been called and Stop has not
-	unpolled   int         // cost admitted from the CPU lane's queue since the last network poll
-	paused     bool        // the CPU lane is paused until the next network poll; see pollGate
-	stallTimer *time.Timer // detects a stalled CPU lane; nil unless it is running
-	ticker     *time.Timer // nil unless Start has been called and Stop has not
-	ticked     time.Duration
-	totals     Totals
-	paths      pathSampler
-	guard      memoryGuard
+	mu           sync.Mutex
+	lanes        [lanes]*fair.Queue[*waiter]
+	clients      map[fair.Client]*client
+	conns        map[*Conn]struct{}
+	opened       uint64
+	sharedClient client // the single pseudo-client that all requests are charged to while fair scheduling is disabled
+	contention   fair.ContentionDetector
+	progress     bool        // some CPU lane capacity was released since the stall timer was set
+	epoch        uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
+	stale        int         // Invariant: the total cost of unreleased CPU grants from before the last stall
+	gate         *pollGate   // nil unless Start has been called and Stop has not
+	unpolled     int         // cost admitted from the CPU lane's queue since the last network poll
+	paused       bool        // the CPU lane is paused until the next network poll; see pollGate
+	stallTimer   *time.Timer // detects a stalled CPU lane; nil unless it is running
+	ticker       *time.Timer // nil unless Start has been called and Stop has not
+	ticked       time.Duration
+	totals       Totals
+	paths        pathSampler
+	guard        memoryGuard
 }
 
 // New returns a Controller. Rates are computed only between Start and Stop.
 func New(o Options) *Controller {
 	c := &Controller{o: o, started: time.Now(), clients: make(map[fair.Client]*client), conns: make(map[*Conn]struct{}),
-		narrow: min(o.MaxOutstanding, MaxBatchCost*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
+		contendedCPUCapacity: min(o.MaxOutstanding, MaxBatchCost*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
 	c.policy.Store(&o.Policy)
 	for lane, options := range [lanes]fair.Options{
-		LaneCPU:           {Discipline: fair.ByService, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
-		LaneWrites:        {Discipline: fair.ByOccupancy, Limit: o.MaxOutstanding, Overcommit: true},
-		Connects:          {Discipline: fair.ByOccupancy, Limit: maxConnects},
-		LaneLargeRequests: {Discipline: fair.ByOccupancy, Limit: o.MaxLargeRequestBytes},
-		LaneFastUploads:   {Discipline: fair.ByOccupancy, Limit: o.MaxUploadBytes / 4},
-		LaneSlowUploads:   {Discipline: fair.ByOccupancy, Limit: o.MaxUploadBytes - o.MaxUploadBytes/4},
+		LaneCPU:           {Discipline: fair.ShareByWorkServed, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
+		LaneWrites:        {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true},
+		LaneConnects:      {Discipline: fair.ShareByWorkInFlight, Limit: maxConnects},
+		LaneLargeRequests: {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxLargeRequestBytes},
+		LaneFastUploads:   {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxUploadBytes / 4},
+		LaneSlowUploads:   {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxUploadBytes - o.MaxUploadBytes/4},
 	} {
 		c.lanes[lane] = fair.NewQueue[*waiter](options)
 	}
@@ -130,12 +130,12 @@ func (c *Controller) Start() {
 	if c.gate, err = newPollGate(c.resumeCPU); err != nil {
 		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create a pipe; under overload, light clients will see a higher latency")
 	}
-	c.ticker = time.AfterFunc(tickEvery, func() {
+	c.ticker = time.AfterFunc(tickInterval, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.ticker != nil {
 			c.tick(time.Since(c.started))
-			c.ticker.Reset(tickEvery)
+			c.ticker.Reset(tickInterval)
 		}
 	})
 }
@@ -175,12 +175,12 @@ func (c *Controller) SetPolicy(p fair.Policy) {
 	}
 }
 
-// Contended reports whether clients or connections are competing for the server, so that fair scheduling is active.
-func (c *Controller) Contended() bool { return c.contended.Load() }
+// IsContended reports whether clients or connections are competing for the server, so that fair scheduling is active.
+func (c *Controller) IsContended() bool { return c.contended.Load() }
 
-// ObserveCommit tells the contention detector that a client has written through any server of the ensemble. Replicating
+// ObserveReplicatedWrite tells the contention detector that a client has written through any server of the ensemble. Replicating
 // those writes uses this server's CPU too, so even a lone local client has to compete with them.
-func (c *Controller) ObserveCommit(ids []wire.ID) {
+func (c *Controller) ObserveReplicatedWrite(ids []wire.ID) {
 	client, now := c.Policy().ClientOf(ids), time.Since(c.started)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -205,20 +205,20 @@ func (c *Controller) checkContention(now time.Duration) {
 func (c *Controller) resizeCPU() {
 	size := c.o.MaxOutstanding
 	if c.contended.Load() {
-		size = min(size, c.narrow+c.stale)
+		size = min(size, c.contendedCPUCapacity+c.stale)
 	}
 	c.lanes[LaneCPU].SetLimit(size)
 	c.dispatch(LaneCPU)
 }
 
 // watchStall keeps the timer that detects a stalled CPU lane running while requests are queued for that lane under
-// contention. See stallAfter.
+// contention. See stallTimeout.
 func (c *Controller) watchStall() {
-	if c.stallTimer != nil || c.narrow+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
+	if c.stallTimer != nil || c.contendedCPUCapacity+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
 		return
 	}
 	c.progress = false
-	c.stallTimer = time.AfterFunc(stallAfter, func() {
+	c.stallTimer = time.AfterFunc(stallTimeout, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.stallTimer = nil; !c.progress {
@@ -250,7 +250,7 @@ func (c *Controller) dispatch(lane Lane) {
 
 // pauseCPU reports whether the CPU lane has to wait until the network has been polled: see pollGate.
 func (c *Controller) pauseCPU() bool {
-	if !c.paused && c.unpolled >= c.narrow && c.contended.Load() && c.gate != nil {
+	if !c.paused && c.unpolled >= c.contendedCPUCapacity && c.contended.Load() && c.gate != nil {
 		c.paused = true
 		c.gate.await()
 	}
@@ -293,9 +293,9 @@ func (c *Controller) tick(now time.Duration) {
 	}
 	t.Clients = int64(len(c.clients))
 	c.paths.rotate(elapsed)
-	if c.checkMemory(now); !c.guard.short {
+	if c.checkMemory(now); !c.guard.underPressure {
 		for _, cl := range c.clients {
-			cl.usual = cl.held.bytes()
+			cl.baselineBytes = cl.held.bytes()
 		}
 	}
 }

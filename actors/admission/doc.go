@@ -3,7 +3,7 @@
 // memory runs short. Package fair makes the scheduling decisions; this package adds the clock and the locking.
 //
 //	reader  --Admit, Acquire-->                    Controller  (blocks the reader: backpressure reaches the client by TCP)
-//	session --AcquireWriteTurn, ReportUsage-->     Controller  (never blocks)
+//	session --RequestSocketWrite, ReportUsage-->     Controller  (never blocks)
 //	admin   --Clients, Paths, Sessions-->          Controller
 //
 // Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. While

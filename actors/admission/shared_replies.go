@@ -15,8 +15,8 @@ type sharedReply struct {
 	holders []*Conn
 }
 
-// HoldShared records that one more of the connection's unread replies refers to the memory that key identifies.
-func (n *Conn) HoldShared(key any, bytes int64) {
+// HoldSharedReply records that one more of the connection's unread replies refers to the memory that key identifies.
+func (n *Conn) HoldSharedReply(key any, bytes int64) {
 	c := n.c
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -34,8 +34,8 @@ func (n *Conn) HoldShared(key any, bytes int64) {
 	n.chargeShared(bytes)
 }
 
-// ReleaseShared undoes one call of HoldShared.
-func (n *Conn) ReleaseShared(key any) {
+// ReleaseSharedReply undoes one call of HoldSharedReply.
+func (n *Conn) ReleaseSharedReply(key any) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if r := n.c.guard.shared[key]; r != nil {
@@ -78,8 +78,8 @@ func (n *Conn) chargeShared(bytes int64) {
 	n.setHoldings(h, time.Since(n.c.started))
 }
 
-// longestLists returns the size of the largest shared reply that is charged to each client.
-func (c *Controller) longestLists() map[*client]int64 {
+// largestSharedReplies returns the size of the largest shared reply that is charged to each client.
+func (c *Controller) largestSharedReplies() map[*client]int64 {
 	longest := make(map[*client]int64)
 	for _, r := range c.guard.shared {
 		if charged := r.holders[0]; !charged.evicted {

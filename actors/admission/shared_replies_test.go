@@ -18,17 +18,17 @@ func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 		}
 	}
 	for _, n := range []*Conn{a, a, b, b, last} {
-		n.HoldShared("list", size)
+		n.HoldSharedReply("list", size)
 	}
 	a.ReportUsage(ResourceAmount{}, ResourceAmount{}, ResourceAmount{2, 1})
 	check("all hold the list", [3]int64{size + 1, 0, 0})
-	a.ReleaseShared("list")
+	a.ReleaseSharedReply("list")
 	check("the first has read one of two replies", [3]int64{size + 1, 0, 0})
-	a.ReleaseShared("list")
+	a.ReleaseSharedReply("list")
 	check("the first has read both", [3]int64{1, size, 0})
 	b.Close()
 	check("the second is closed", [3]int64{1, 0, size})
-	last.ReleaseShared("list")
+	last.ReleaseSharedReply("list")
 	if check("all have read the list", [3]int64{1, 0, 0}); len(c.guard.shared) != 0 {
 		t.Errorf("%d shared replies are left, want none", len(c.guard.shared))
 	}
@@ -44,7 +44,7 @@ func TestSharedReply_OnlyDistinctUnreadChildListsCauseEviction(t *testing.T) {
 				if time.Sleep(checkInterval); distinct {
 					key = i
 				}
-				n.HoldShared(key, 5e6)
+				n.HoldSharedReply(key, 5e6)
 			}
 			if evicted != distinct {
 				t.Errorf("40 unread lists of 5 %% of the memory, distinct = %t: evicted = %t, want %t", distinct, evicted, distinct)
@@ -59,11 +59,11 @@ func TestSharedReply_AllowsOneLargeGetChildrenWhenZnodesFillMemory(t *testing.T)
 		n := open(c, "10.0.0.1")
 		n.SetHooks(Hooks{Evict: func(error) { evicted = true }})
 		time.Sleep(checkInterval)
-		if n.HoldShared("first", 12e6); evicted {
+		if n.HoldSharedReply("first", 12e6); evicted {
 			t.Fatal("evicted for one list, want the client to be able to read it")
 		}
 		time.Sleep(checkInterval)
-		if n.HoldShared("second", 12e6); !evicted {
+		if n.HoldSharedReply("second", 12e6); !evicted {
 			t.Error("not evicted for a second unread list, want an eviction")
 		}
 	})

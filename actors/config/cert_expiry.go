@@ -9,8 +9,8 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// expiresSoon is how long before a certificate expires the server warns of it.
-const expiresSoon = 30 * 24 * time.Hour
+// expiryWarningPeriod is how long before a certificate expires the server warns of it.
+const expiryWarningPeriod = 30 * 24 * time.Hour
 
 // certificatesOf returns the certificates whose expiry matters: for a key store, its certificate chains without their
 // roots; for a trust store, its CAs. The boolean argument is true for a key store.
@@ -40,7 +40,7 @@ func (p *parser) warnOfExpiry(e entry, own bool, list []*x509.Certificate) {
 	late := 0
 	for _, c := range list {
 		left := time.Until(c.NotAfter)
-		if left > expiresSoon {
+		if left > expiryWarningPeriod {
 			continue
 		}
 		if late++; late > most {
@@ -57,7 +57,7 @@ func (p *parser) warnOfExpiry(e entry, own bool, list []*x509.Certificate) {
 		}
 	}
 	if late > most {
-		p.warn(e, fmt.Sprintf("%d more certificates expire within %d days or have expired", late-most, expiresSoon/(24*time.Hour)))
+		p.warn(e, fmt.Sprintf("%d more certificates expire within %d days or have expired", late-most, expiryWarningPeriod/(24*time.Hour)))
 	}
 }
 

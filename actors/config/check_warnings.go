@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// CheckWarnings returns the warnings that only 'troupe check' prints: settings that disable access control, and
+// LintWarnings returns the warnings that only 'troupe check' prints: settings that disable access control, and
 // behaviour that has changed since the previous release. It returns nothing for a file that Load refuses.
-func CheckWarnings(path string) []Warning {
+func LintWarnings(path string) []Warning {
 	p, err := open(path)
 	if err != nil {
 		return nil
@@ -18,19 +18,19 @@ func CheckWarnings(path string) []Warning {
 		return nil
 	}
 	p.warnings = nil
-	p.adviseOnProtections(&c)
+	p.warnOfDisabledAccessControl(&c)
 	if c.Admin.Enabled && !p.isKeeperFile { // these changes concern only a zoo.cfg
-		p.adviseOnAdmin(&c)
+		p.warnOfAdminAuthChanges(&c)
 	}
 	if p.isKeeperFile {
-		p.adviseOnKeeper(&c)
+		p.warnOfKeeperACLChanges(&c)
 		p.useKeeperNames()
 	}
 	return p.warnings
 }
 
-// adviseOnProtections warns about keys that disable access control.
-func (p *parser) adviseOnProtections(c *Config) {
+// warnOfDisabledAccessControl warns about keys that disable access control.
+func (p *parser) warnOfDisabledAccessControl(c *Config) {
 	for _, key := range []string{"DigestAuthenticationProvider.superDigest", superPassKey} {
 		if e, ok := p.entries[key]; ok && e.value != "" {
 			p.warnIfWorldReadable(e, e.file)
@@ -47,9 +47,9 @@ func (p *parser) adviseOnProtections(c *Config) {
 	}
 }
 
-// adviseOnAdmin warns where the admin server requires authentication that earlier releases did not.
-func (p *parser) adviseOnAdmin(c *Config) {
-	if key := c.RequiredAuthKey(); key != "" {
+// warnOfAdminAuthChanges warns where the admin server requires authentication that earlier releases did not.
+func (p *parser) warnOfAdminAuthChanges(c *Config) {
+	if key := c.KeyRequiringAuth(); key != "" {
 		key, _, _ = strings.Cut(key, " ")
 		if _, on := p.isOn(key); !on && key == mustSASLKey {
 			key = enforceKey
@@ -63,14 +63,14 @@ func (p *parser) adviseOnAdmin(c *Config) {
 	if !c.Admin.Snapshot {
 		p.warn(p.entries["admin.snapshot.enabled"], "also disables the commands transactions and znode, the console's znode browser, troupe backup and, unless admin.restore.enabled=true, restore")
 	}
-	if e, ok := p.entries[fourLetterWordsKey]; ok && !c.AllowsAnonymousReset() {
+	if e, ok := p.entries[fourLetterWordsKey]; ok && !c.AllowsAnonymousStatsReset() {
 		p.warn(e, "the admin server resets counters only for authenticated users, unless this list has srst, crst and stmk")
 	}
 }
 
-// adviseOnKeeper warns about settings of a ClickHouse Keeper configuration whose effect on access control has changed
+// warnOfKeeperACLChanges warns about settings of a ClickHouse Keeper configuration whose effect on access control has changed
 // since earlier Troupe releases.
-func (p *parser) adviseOnKeeper(c *Config) {
+func (p *parser) warnOfKeeperACLChanges(c *Config) {
 	if c.Reconfig && !c.Keeper.ReconfigNeedsACL {
 		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
 	}

@@ -42,7 +42,7 @@ func TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions(t *testing.
 		if err := os.Chmod(path, c.mode); err != nil {
 			t.Fatal(err)
 		}
-		got := CheckWarnings(path)
+		got := LintWarnings(path)
 		if len(got) != len(c.want) {
 			t.Errorf("%q: warnings = %v, want %q", c.lines, got, c.want)
 			continue

@@ -36,7 +36,7 @@ func propertiesOf(flags []jvmFlag) map[string]string {
 
 // readExact reads a file without removing white space, which may be part of a password.
 func readExact(path string) (string, error) {
-	data, err := properties.ReadPrefix(path, maxFileSize)
+	data, err := properties.ReadFilePrefix(path, maxFileSize)
 	if err != nil {
 		return "", err
 	}
@@ -88,7 +88,7 @@ func clientLogin(path string, java map[string]string) (SASLClientFactory, error)
 	case "Krb5LoginModule":
 		return kerberosLogin(m, java)
 	default:
-		return nil, fmt.Errorf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.Printable(m.Class))
+		return nil, fmt.Errorf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class))
 	}
 }
 

@@ -35,7 +35,7 @@ func (c *Config) Reloadable() *Config {
 	r, l := *c, new(live)
 	r.live = l
 	l.current.Store(new(r))
-	l.shared = CacheUntilRotation(&r, (*Config).SharedSettings)
+	l.shared = MemoizePerCredentials(&r, (*Config).SharedSettings)
 	r.Secure.KeyStore.InUse = &l.certificates
 	r.Secure.CurrentSuperUser = func() string { return l.current.Load().Secure.SuperUser }
 	if c.QuorumTLS != nil {
@@ -62,26 +62,26 @@ func (c *Config) WithCurrentCredentials() *Config {
 	return c.live.current.Load()
 }
 
-// LiveSharedSettings returns SharedSettings, computed from the most recently reloaded credentials. The caller must not
+// CurrentSharedSettings returns SharedSettings, computed from the most recently reloaded credentials. The caller must not
 // modify the result.
-func (c *Config) LiveSharedSettings() []peermsg.Setting {
+func (c *Config) CurrentSharedSettings() []peermsg.Setting {
 	if c.live == nil {
 		return c.SharedSettings()
 	}
 	return c.live.shared()
 }
 
-// Certificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.
-func (c *Config) Certificates() *tlsstore.InUse {
+// LoadedCertificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.
+func (c *Config) LoadedCertificates() *tlsstore.InUse {
 	if c.live == nil {
 		return nil
 	}
 	return &c.live.certificates
 }
 
-// CacheUntilRotation returns a function that memoizes build(c.WithCurrentCredentials()). It calls build again only
+// MemoizePerCredentials returns a function that memoizes build(c.WithCurrentCredentials()). It calls build again only
 // after the credentials have changed.
-func CacheUntilRotation[T any](c *Config, build func(*Config) T) func() T {
+func MemoizePerCredentials[T any](c *Config, build func(*Config) T) func() T {
 	var mu sync.Mutex
 	var from *Config
 	var built T
@@ -172,9 +172,9 @@ func (c *Config) QuorumSecrets() (all [][]byte) {
 const (
 	acceptFileKey     = "quorumSecretAcceptFile"
 	oldSuperDigestKey = "DigestAuthenticationProvider.oldSuperDigest"
-	// maxAccepted is the maximum number of additional quorum secrets. It bounds the duration of a reload, since key
+	// maxAcceptedSecrets is the maximum number of additional quorum secrets. It bounds the duration of a reload, since key
 	// derivation is deliberately slow.
-	maxAccepted = 8
+	maxAcceptedSecrets = 8
 )
 
 // readAcceptedSecrets reads the additional quorum secrets in quorumSecretAcceptFile, one per line. The whole content
@@ -206,7 +206,7 @@ func (p *parser) readAcceptedSecrets() {
 			p.cfg.AcceptedSecrets = append(p.cfg.AcceptedSecrets, Secret(line))
 		}
 	}
-	if len(p.cfg.AcceptedSecrets) > maxAccepted+1 {
-		p.bad(e, fmt.Sprintf("the file has more than %d secrets", maxAccepted))
+	if len(p.cfg.AcceptedSecrets) > maxAcceptedSecrets+1 {
+		p.bad(e, fmt.Sprintf("the file has more than %d secrets", maxAcceptedSecrets))
 	}
 }

@@ -62,7 +62,7 @@ func (p *parser) readJAAS(e entry) {
 		case "Krb5LoginModule":
 			p.takeKerberos(e, m)
 		default:
-			p.bad(e, fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.Printable(m.Class)))
+			p.bad(e, fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class)))
 		}
 	}
 	p.checkMechanism(e)
@@ -110,11 +110,11 @@ func (p *parser) takeUsers(e entry, m jaas.Module) {
 			into = l.OldPasswords
 		}
 		if user == "" || m.Options[name] == "" {
-			p.bad(e, fmt.Sprintf("line %d: %s without a name or a password", m.Line, properties.Printable(name)))
+			p.bad(e, fmt.Sprintf("line %d: %s without a name or a password", m.Line, properties.TruncateAndEscape(name)))
 		}
 		if _, earlier := into[user]; earlier || slices.Contains(m.DuplicateOptions, name) {
 			p.warn(e, fmt.Sprintf("line %d: %s is set more than once, and only the last password works; to accept two, write the other one as %s",
-				m.Line, properties.Printable(name), properties.Printable(oldUserPrefix+user)))
+				m.Line, properties.TruncateAndEscape(name), properties.TruncateAndEscape(oldUserPrefix+user)))
 		}
 		into[user] = sasl.Password(m.Options[name])
 	}
@@ -138,7 +138,7 @@ func (p *parser) checkMechanism(e entry) {
 	}
 	for _, user := range slices.Sorted(maps.Keys(l.OldPasswords)) {
 		if _, known := l.Users[user]; !known && l.Users != nil {
-			p.warn(e, fmt.Sprintf("%s has no effect without %s", properties.Printable(oldUserPrefix+user), properties.Printable(userPrefix+user)))
+			p.warn(e, fmt.Sprintf("%s has no effect without %s", properties.TruncateAndEscape(oldUserPrefix+user), properties.TruncateAndEscape(userPrefix+user)))
 		}
 	}
 	if l.Users != nil && len(l.Users) == 0 {

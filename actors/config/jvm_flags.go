@@ -17,8 +17,8 @@ var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS"}
 var sharedVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS",
 	"KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"}
 
-// lastVariable is an environment variable that every JVM reads. Its flags come last, so they override all others.
-const lastVariable = "_JAVA_OPTIONS"
+// javaOptionsVariable is an environment variable that every JVM reads. Its flags come last, so they override all others.
+const javaOptionsVariable = "_JAVA_OPTIONS"
 
 // flagFiles are the shell scripts beside the zoo.cfg that set JVM flags, in the order in which they are read.
 var flagFiles = []string{"zookeeper-env.sh", "java.env"}
@@ -49,9 +49,9 @@ func (p *parser) readFlags(dir string) {
 	}
 }
 
-// ScriptEnvironment returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them,
+// EnvFromStartScripts returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them,
 // after sourcing the files beside the zoo.cfg in dir. A value that only a shell could compute is "".
-func ScriptEnvironment(dir string) (value func(name string) string) {
+func EnvFromStartScripts(dir string) (value func(name string) string) {
 	s := newScript(dir)
 	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the zoo.cfg is read
 	return func(name string) string {
@@ -85,12 +85,12 @@ func (s *script) readFiles(dir string, names []string, failed func(path string, 
 func (s *script) all() []jvmFlag {
 	var flags []jvmFlag
 	if s.vars[noAutocreate] != "" {
-		flags = append(flags, jvmFlag{position: s.places[noAutocreate], word: "-Dzookeeper.datadir.autocreate=false"})
+		flags = append(flags, jvmFlag{position: s.positions[noAutocreate], word: "-Dzookeeper.datadir.autocreate=false"})
 	}
-	for _, name := range slices.Concat(sharedVariables, flagVariables, []string{lastVariable}) {
+	for _, name := range slices.Concat(sharedVariables, flagVariables, []string{javaOptionsVariable}) {
 		for _, f := range s.flags(name) {
 			if !slices.Contains(flagVariables, name) {
-				f.others = name
+				f.sharedVariable = name
 			}
 			flags = append(flags, f)
 		}
@@ -99,15 +99,15 @@ func (s *script) all() []jvmFlag {
 }
 
 // settings returns the JVM flags, except those that are evidently meant for other Java programs.
-func (s *script) settings() []jvmFlag { return slices.DeleteFunc(s.all(), jvmFlag.foreign) }
+func (s *script) settings() []jvmFlag { return slices.DeleteFunc(s.all(), jvmFlag.isForOtherPrograms) }
 
-// foreign reports whether a flag comes from a variable shared with other programs, and concerns neither ZooKeeper nor
+// isForOtherPrograms reports whether a flag comes from a variable shared with other programs, and concerns neither ZooKeeper nor
 // authentication.
-func (f jvmFlag) foreign() bool {
+func (f jvmFlag) isForOtherPrograms() bool {
 	key, _, _ := strings.Cut(f.word, "=")
 	name, sets := strings.CutPrefix(key, "-D")
 	ours := strings.HasPrefix(name, "zookeeper.") || strings.HasPrefix(name, "java.security.") || slices.Contains(bareProperties, name)
-	return f.others != "" && !(sets && ours)
+	return f.sharedVariable != "" && !(sets && ours)
 }
 
 // takeFlags applies the flags that set system properties. As in Java, the last one for a property wins.
@@ -133,8 +133,8 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 		case set:
 			p.warn(e, "ignored: "+position{winner.file, winner.line}.String()+" sets it, too")
 		case strings.HasPrefix(e.key, "-Dzookeeper."), e.key == "-D"+systemProperty(e.name), isKnown && strings.HasPrefix(e.key, "-Djava.security."):
-			if f.others != "" {
-				p.warn(e, "this flag is applied, as for a server started by Kafka's scripts: unset "+f.others+" if it is not meant for this server")
+			if f.sharedVariable != "" {
+				p.warn(e, "this flag is applied, as for a server started by Kafka's scripts: unset "+f.sharedVariable+" if it is not meant for this server")
 			}
 			p.take(e, p.ruleFor(e.name))
 		case isKnown && !strings.HasSuffix(known.Name, "*"):

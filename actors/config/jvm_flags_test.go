@@ -87,7 +87,7 @@ ulimit -n 4096
 		{name: "no disk", env: map[string]string{"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"}, want: "DataDirAutocreate: false\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for _, name := range slices.Concat([]string{noAutocreate, debianVariable, lastVariable}, sharedVariables, flagVariables) {
+			for _, name := range slices.Concat([]string{noAutocreate, debianVariable, javaOptionsVariable}, sharedVariables, flagVariables) {
 				t.Setenv(name, c.env[name])
 			}
 			files := map[string]string{"zoo.cfg": plain + c.cfg}
@@ -139,7 +139,7 @@ func TestEnvironment_IncludesVariablesSetByEnvScripts(t *testing.T) {
 	}
 	t.Setenv("USER", "zk")
 	t.Setenv("ZOO_LOG_DIR", "/elsewhere")
-	value := ScriptEnvironment(dir)
+	value := EnvFromStartScripts(dir)
 	for name, want := range map[string]string{"ZOO_LOG_DIR": "/var/log/zk", "ZOOPIDFILE": "/run/zk.pid", "ZOO_LOG_FILE": "", "NONE": "", "USER": "zk"} {
 		if got := value(name); got != want {
 			t.Errorf("%s=%q, want %q", name, got, want)

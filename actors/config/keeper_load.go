@@ -17,25 +17,25 @@ func (p *parser) readKeeperConfig() error {
 	if err != nil {
 		return err
 	}
-	report := map[keeper.Severity]func(entry, string){keeper.Warning: p.warn, keeper.BadValue: p.bad, keeper.Refused: p.refuse}
+	report := map[keeper.Severity]func(entry, string){keeper.SeverityWarning: p.warn, keeper.SeverityBadValue: p.bad, keeper.SeverityRefused: p.refuse}
 	for _, n := range t.Diagnostics {
 		report[n.Severity](entryOf(n.Entry), n.Reason)
 	}
 	if !t.Settings.File {
 		return p.problems
 	}
-	p.isKeeperFile, p.translated = true, t.Entries
-	p.cfg.MyID, p.cfg.Keeper.Hidden, p.cfg.Keeper.Settings = t.ID, t.HiddenFeatures, t.Settings
+	p.isKeeperFile, p.translated = true, t.ZooCfgEntries
+	p.cfg.MyID, p.cfg.Keeper.Hidden, p.cfg.Keeper.Settings = t.ServerID, t.HiddenFeatures, t.Settings
 	for name, rejected := range t.RejectedKeys {
 		p.rejected[name] = p.rejected[name] || rejected
 	}
-	for _, e := range t.MissingEntries {
+	for _, e := range t.PlaceholderEntries {
 		p.entries[e.ZooCfgKey] = entryOf(e)
 	}
-	for _, e := range t.Entries {
+	for _, e := range t.ZooCfgEntries {
 		p.take(entryOf(e), p.ruleFor(e.ZooCfgKey))
 	}
-	p.keepNames()
+	p.recordKeeperNames()
 	p.applyKeeperStores(t)
 	p.refuseKeeperData()
 	return nil
@@ -54,14 +54,14 @@ func entryOf(e keeper.Entry) entry {
 
 // applyKeeperStores adds the file with the private key to the key stores, and checks the store of the HTTPS port.
 func (p *parser) applyKeeperStores(t *keeper.Translation) {
-	if p.entries[clientPrefix+"keyStore.location"].key == keeper.CertificateFile {
-		p.tls.clients.key.KeyPath = t.KeyFile
+	if p.entries[clientPrefix+"keyStore.location"].key == keeper.CertificateFilePath {
+		p.tls.clients.key.KeyPath = t.PrivateKeyFile
 	}
-	if p.entries[quorumKeyStore].key == keeper.CertificateFile {
-		p.tls.quorum.key.KeyPath = t.KeyFile
+	if p.entries[quorumKeyStore].key == keeper.CertificateFilePath {
+		p.tls.quorum.key.KeyPath = t.PrivateKeyFile
 	}
 	if h := t.Settings.HTTPS; h != nil {
-		p.entries[keeper.HTTPSPort] = entryOf(t.Certificate)
+		p.entries[keeper.HTTPSPort] = entryOf(t.HTTPSCertificateEntry)
 		p.checkStore(keeper.HTTPSPort, h.KeyStore, true)
 	}
 }

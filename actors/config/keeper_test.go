@@ -32,9 +32,9 @@ func keeperXML(top, server, raft string) string {
 		raft + threeKeepers + "</raft_configuration></keeper_server></clickhouse>"
 }
 
-// loadKeepers writes files, given as alternating names and contents, and loads the first one. It returns the warnings
+// loadKeeperFiles writes files, given as alternating names and contents, and loads the first one. It returns the warnings
 // and problems as text.
-func loadKeepers(t *testing.T, files ...string) (c Config, warned, refused string) {
+func loadKeeperFiles(t *testing.T, files ...string) (c Config, warned, refused string) {
 	t.Helper()
 	dir := t.TempDir()
 	for i := 0; i < len(files); i += 2 {
@@ -59,7 +59,7 @@ func loadKeepers(t *testing.T, files ...string) (c Config, warned, refused strin
 }
 
 func TestKeeperFile_UsesKeeperDefaults(t *testing.T) {
-	c, warned, refused := loadKeepers(t, "keeper_config.xml", keeperXML("", "", ""))
+	c, warned, refused := loadKeeperFiles(t, "keeper_config.xml", keeperXML("", "", ""))
 	got := fmt.Sprintln(c.MyID, c.ClientAddress, c.ClientPort, c.DataDir, c.DataLogDir, c.MinSessionTimeout, c.MaxSessionTimeout, c.MaxClientCnxns, c.JuteMaxBuffer,
 		c.Voters(), c.Observers(), c.Servers[2].QuorumAddress(), c.BindAddress(), c.Admin.Address, c.Exporter.Enabled, c.FourLetterWords["csnp"], c.FourLetterWords["dump"])
 	const want = "2 127.0.0.1 9181 /k/snapshots /k/logs 10s 1m40s 0 16777216 [1 2] [3] [fd00::3]:9234 :9234 127.0.0.1 false true false\n"
@@ -86,11 +86,11 @@ func TestKeeperFile_AppliesSupportedKeys(t *testing.T) {
 		{"<interserver_listen_host>0.0.0.0</interserver_listen_host>", "", func(c Config) bool { return c.BindAddress() == ":9234" && c.Keeper.RaftIPv4 }},
 		{"", "<enable_ipv6>false</enable_ipv6>", func(c Config) bool { return c.Keeper.RaftIPv4 }},
 		{"", "", func(c Config) bool {
-			return fmt.Sprint(c.ClientBinding()) == "{127.0.0.1 9181 [127.0.0.1 ::1] true}" && c.ContainerMaxNeverUsedInterval == 0 && !c.LinearizableReads && !c.Keeper.RaftIPv4
+			return fmt.Sprint(c.ClientPortBinding()) == "{127.0.0.1 9181 [127.0.0.1 ::1] true}" && c.ContainerMaxNeverUsedInterval == 0 && !c.LinearizableReads && !c.Keeper.RaftIPv4
 		}},
 		{"<listen_host>::1</listen_host><listen_host>10.0.0.1</listen_host><troupe><admin.serverAddress>10.0.0.1</admin.serverAddress></troupe>", "<http_control><port>9182</port></http_control>",
 			func(c Config) bool {
-				return fmt.Sprint(c.ClientBinding(), c.AdminBinding()) == "{10.0.0.1 9181 [10.0.0.1 ::1] false} {10.0.0.1 9182 [] false}"
+				return fmt.Sprint(c.ClientPortBinding(), c.AdminBinding()) == "{10.0.0.1 9181 [10.0.0.1 ::1] false} {10.0.0.1 9182 [] false}"
 			}},
 		{"", settings("<quorum_reads>true</quorum_reads>") + "<max_memory_usage_soft_limit>1000</max_memory_usage_soft_limit>",
 			func(c Config) bool { return c.LinearizableReads && c.Keeper.MemorySoftLimit == 1000 }},
@@ -108,7 +108,7 @@ func TestKeeperFile_AppliesSupportedKeys(t *testing.T) {
 		{"<troupe><maxClientCnxns>7</maxClientCnxns><audit><enable>true</enable></audit><traces.oneOf>5</traces.oneOf></troupe>", "",
 			func(c Config) bool { return c.MaxClientCnxns == 7 && c.Traces.OneOf == 5 }},
 	} {
-		got, warned, refused := loadKeepers(t, "k.xml", keeperXML(c.top, c.server, ""))
+		got, warned, refused := loadKeeperFiles(t, "k.xml", keeperXML(c.top, c.server, ""))
 		if warned+refused != "" || !c.holds(got) {
 			t.Errorf("%s%s: messages %q %q, config %+v; want the setting applied without a message", c.top, c.server, warned, refused, got)
 		}
@@ -149,7 +149,7 @@ func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 		{raft: "<server><id>4</id></server>", refused: "server: want an id, a hostname and a port"},
 		{raft: "<secure>sure</secure>", refused: "secure=sure: want true or false"},
 	} {
-		_, warned, refused := loadKeepers(t, "k.xml", keeperXML(c.top, c.server, c.raft))
+		_, warned, refused := loadKeeperFiles(t, "k.xml", keeperXML(c.top, c.server, c.raft))
 		for _, pair := range [][2]string{{warned, c.warned}, {refused, c.refused}} {
 			if got := strings.TrimSpace(pair[0]); !strings.Contains(got, pair[1]) || (got == "") != (pair[1] == "") || strings.Contains(got, "\n") {
 				t.Errorf("%s%s%s:\n got %q\nwant %q", c.top, c.server, c.raft, got, pair[1])
@@ -163,7 +163,7 @@ func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 func TestKeeperFile_YAMLAndIncludesEqualPlainXML(t *testing.T) {
 	t.Setenv("TEST_ID", "2")
 	plain := keeperXML("", "", "")
-	want, _, _ := loadKeepers(t, "k.xml", plain)
+	want, _, _ := loadKeeperFiles(t, "k.xml", plain)
 	const yaml = `path: /k
 keeper_server:
   tcp_port: 9181
@@ -185,7 +185,7 @@ keeper_server:
 		"included": {"k.xml", `<clickhouse><include_from>$DIR/i.xml</include_from><path>/k</path><keeper_server incl="k"><tcp_port>9181</tcp_port><a incl="a" optional="1"/></keeper_server></clickhouse>`,
 			"i.xml", "<clickhouse><k><server_id>2</server_id><raft_configuration>" + threeKeepers + "</raft_configuration></k></clickhouse>"},
 	} {
-		if got, warned, refused := loadKeepers(t, files...); warned+refused != "" || !reflect.DeepEqual(got, want) {
+		if got, warned, refused := loadKeeperFiles(t, files...); warned+refused != "" || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %s%s\n got %+v\nwant %+v", name, warned, refused, got, want)
 		}
 	}
@@ -201,11 +201,11 @@ func TestKeeperFile_MalformedFilesAreRefused(t *testing.T) {
 		"k.xml: the configuration has too many elements":  {"k.xml", `<clickhouse><include_from>$DIR/k.xml</include_from><a><b incl="a"/><c incl="a"/></a></clickhouse>`},
 		"logs has the data of a ClickHouse Keeper":        {"k.xml", keeperXML("", "<storage_path>$DIR</storage_path>", ""), "logs/changelog_1_100000.bin.zstd", ""},
 	} {
-		if _, _, refused := loadKeepers(t, files...); !strings.Contains(refused, want) {
+		if _, _, refused := loadKeeperFiles(t, files...); !strings.Contains(refused, want) {
 			t.Errorf("got %q, want %q", refused, want)
 		}
 	}
-	if c, _, refused := loadKeepers(t, "zoo.yaml", "dataDir: /d\nclientPort: 1\n"); c.DataDir != "/d" {
+	if c, _, refused := loadKeeperFiles(t, "zoo.yaml", "dataDir: /d\nclientPort: 1\n"); c.DataDir != "/d" {
 		t.Errorf("a zoo.cfg named zoo.yaml was not read as a zoo.cfg: %s", refused)
 	}
 }
@@ -213,7 +213,7 @@ func TestKeeperFile_MalformedFilesAreRefused(t *testing.T) {
 func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 	load := func(more, raft string) (Config, string) {
 		certificate, key := keeperCertificate(t)
-		c, _, refused := loadKeepers(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+more+"</server></openSSL>",
+		c, _, refused := loadKeeperFiles(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+more+"</server></openSSL>",
 			"<tcp_port_secure>9281</tcp_port_secure>", raft), "c.crt", certificate, "c.key", key)
 		return c, refused
 	}
@@ -228,7 +228,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 	// ClickHouse Keeper verifies other servers against the CAs in openSSL.client.
 	for client, trusted := range map[string]string{"<caConfig>$DIR/ca.crt</caConfig>": "ca.crt", "<verificationMode>none</verificationMode>": "c.crt"} {
 		certificate, key := keeperCertificate(t)
-		c, _, refused := loadKeepers(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+
+		c, _, refused := loadKeeperFiles(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+
 			"<cipherList>HIGH</cipherList></server><client>"+client+"</client></openSSL>", "", "<secure>true</secure>"), "c.crt", certificate, "c.key", key, "ca.crt", certificate)
 		if refused != "" || filepath.Base(c.QuorumTLS.TrustStore.Path) != trusted {
 			t.Errorf("%s: got %+v, %s; want %s trusted", client, c.QuorumTLS, refused, trusted)
@@ -268,7 +268,7 @@ func TestKeeperFile_MissingElementNeverPanics(t *testing.T) {
 		name := whole[m[2]:m[3]]
 		_, after, _ := strings.Cut(whole[m[1]:], "</"+name+">")
 		for _, instead := range []string{"", "<" + name + "/>", "<" + name + ` from_env="TEST_NOT_SET"/>`} {
-			_, _, refused := loadKeepers(t, "k.xml", whole[:m[0]]+instead+after)
+			_, _, refused := loadKeeperFiles(t, "k.xml", whole[:m[0]]+instead+after)
 			if lines := strings.Split(refused, "\n"); len(slices.Compact(slices.Sorted(slices.Values(lines)))) < len(lines) {
 				t.Errorf("replacing with %q in %s: an error is reported twice:\n%s", instead, name, refused)
 			}
@@ -279,7 +279,7 @@ func TestKeeperFile_MissingElementNeverPanics(t *testing.T) {
 // TestKeeperFile_AdminServerStaysOnLoopback: unlike in a zoo.cfg, setting an admin.* key does not make the admin server
 // listen on all interfaces.
 func TestKeeperFile_AdminServerStaysOnLoopback(t *testing.T) {
-	c, _, refused := loadKeepers(t, "keeper.xml", keeperXML("<troupe><admin.snapshot.enabled>false</admin.snapshot.enabled></troupe>", "", ""))
+	c, _, refused := loadKeeperFiles(t, "keeper.xml", keeperXML("<troupe><admin.snapshot.enabled>false</admin.snapshot.enabled></troupe>", "", ""))
 	if refused != "" || c.Admin.Snapshot || c.Admin.Address != "127.0.0.1" {
 		t.Errorf("got %+v, %q; want the admin server on 127.0.0.1 without snapshots", c.Admin, refused)
 	}
@@ -287,14 +287,14 @@ func TestKeeperFile_AdminServerStaysOnLoopback(t *testing.T) {
 
 func TestKeeperFile_RaftServerElementMayHaveNameSuffix(t *testing.T) {
 	numbered := strings.NewReplacer("<server><id>2", "<server2><id>2", "</port></server>\n<server><id>3", "</port></server2>\n<server_c><id>3", "leader></server>", "leader></server_c>")
-	got, warned, refused := loadKeepers(t, "k.xml", numbered.Replace(keeperXML("", "", "")))
-	if want, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", "")); warned+refused != "" || !reflect.DeepEqual(got.Servers, want.Servers) {
+	got, warned, refused := loadKeeperFiles(t, "k.xml", numbered.Replace(keeperXML("", "", "")))
+	if want, _, _ := loadKeeperFiles(t, "k.xml", keeperXML("", "", "")); warned+refused != "" || !reflect.DeepEqual(got.Servers, want.Servers) {
 		t.Errorf("servers = %v, want %v: %s%s", got.Servers, want.Servers, warned, refused)
 	}
 }
 
 func TestKeeperFile_ErrorMessagesUseKeeperKeyNames(t *testing.T) {
-	c, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", ""))
+	c, _, _ := loadKeeperFiles(t, "k.xml", keeperXML("", "", ""))
 	got := c.WithFileKeyNames(`set reconfigEnabled=true and quorumListenOnAllIPs=true in zoo.cfg, as server.2 has in /a/dataDir and "myid"; see myid`)
 	const want = `set keeper_server.enable_reconfiguration=true and troupe.quorumListenOnAllIPs=true in configuration file, as server 2 has in /a/dataDir and "myid"; see keeper_server.server_id`
 	if got != want {

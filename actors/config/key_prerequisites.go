@@ -3,21 +3,21 @@ package config
 // prerequisite is a condition without which a configuration key has no effect, such as TLS being enabled. See
 // Key.requires.
 type prerequisite struct {
-	met     func(*parser) bool // evaluates the condition, after all lines have been read
-	warning string             // the warning for each dependent key if the condition is not met
-	usual   string             // a harmless value that causes no warning; "" if every value causes one
-	// guards defers parsing the dependent keys until the condition is known to hold, because parsing them opens files.
-	guards bool
+	met      func(*parser) bool // evaluates the condition, after all lines have been read
+	warning  string             // the warning for each dependent key if the condition is not met
+	harmless string             // a harmless value that causes no warning; "" if every value causes one
+	// defersParsing defers parsing the dependent keys until the condition is known to hold, because parsing them opens files.
+	defersParsing bool
 }
 
 var (
-	needClientTLS = &prerequisite{guards: true, warning: "ignored: it takes effect with secureClientPort or client.portUnification=true only",
+	needClientTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect with secureClientPort or client.portUnification=true only",
 		met: func(p *parser) bool { return p.tls.secure.TLSEnabled() }}
-	needQuorumTLS = &prerequisite{guards: true, warning: "ignored: it takes effect in an ensemble with sslQuorum=true only",
-		met: func(p *parser) bool { return p.sslQuorum && p.cfg.Ensemble() || p.speaksHTTPS() }}
+	needQuorumTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect in an ensemble with sslQuorum=true only",
+		met: func(p *parser) bool { return p.sslQuorum && p.cfg.Ensemble() || p.servesHTTPS() }}
 	needAltName = &prerequisite{warning: "ignored: it takes effect with " + clientPrefix + altTypeKey + "=SAN only",
 		met: func(p *parser) bool { return p.tls.byAltName }}
-	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", usual: serverSection,
+	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", harmless: serverSection,
 		met: func(p *parser) bool { _, set := p.entries[jaasKey]; return set }}
 	needEnforce = &prerequisite{warning: "ignored: it takes effect only together with " + enforceKey + "=true",
 		met: func(p *parser) bool { _, on := p.isOn(enforceKey); return on }}
@@ -39,7 +39,7 @@ func (k Key) requires(n *prerequisite) Key {
 	r := k.rule
 	k.rule = func(p *parser, e entry) {
 		p.waiting[n] = append(p.waiting[n], deferredLine{e, r})
-		if !n.guards {
+		if !n.defersParsing {
 			r(p, e)
 		}
 	}
@@ -60,9 +60,9 @@ func (p *parser) resolve(n *prerequisite) bool {
 	met := n.met(p)
 	for _, l := range p.waiting[n] {
 		switch {
-		case met && n.guards:
+		case met && n.defersParsing:
 			l.rule(p, l.entry)
-		case !met && (n.usual == "" || l.value != n.usual):
+		case !met && (n.harmless == "" || l.value != n.harmless):
 			p.warn(l.entry, n.warning)
 		}
 	}

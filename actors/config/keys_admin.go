@@ -38,7 +38,7 @@ func adminDefaults() Admin {
 		Snapshot: true, Restore: true, RestoreEvery: 5 * time.Minute, Slow: Slow{Request: time.Second, PerMinute: 10, Sync: time.Second}}
 }
 
-func adminKeys(c *Config, t *tlsParts) []Key {
+func adminKeys(c *Config, t *tlsKeys) []Key {
 	const most = math.MaxInt32
 	a := &c.Admin
 	return append(append(httpsKeys(&t.https), exporterKeys(c, t)...),

@@ -51,7 +51,7 @@ func (c *Config) HasACLScheme(scheme string) bool {
 
 // AuthSettings returns the settings of the authentication providers.
 func (c *Config) AuthSettings() *authn.Settings {
-	return &authn.Settings{NoDigest: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest, OldSuperDigest: c.Secure.Login.OldSuperDigest, DigestAlg: c.DigestAlg,
+	return &authn.Settings{DigestDisabled: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest, OldSuperDigest: c.Secure.Login.OldSuperDigest, DigestAlg: c.DigestAlg,
 		EnsembleSchemeEnabled: slices.Contains(c.Secure.Login.Schemes, "ensemble"), EnsembleNames: c.EnsembleAuthNames}
 }
 

@@ -32,11 +32,11 @@ type Gather struct {
 }
 
 const (
-	discoveryKey = "ensemble.servers"
-	sizeKey      = "ensemble.size"
-	usualPort    = 2888
-	srvPrefix    = "_"
-	portsApart   = 1000 // offset from the quorum port to the election port, which is only a placeholder
+	discoveryKey       = "ensemble.servers"
+	sizeKey            = "ensemble.size"
+	defaultQuorumPort  = 2888
+	srvPrefix          = "_"
+	electionPortOffset = 1000 // offset from the quorum port to the election port, which is only a placeholder
 )
 
 // Enabled reports whether peers are discovered rather than listed in the configuration.
@@ -50,7 +50,7 @@ func discoveryKeys(c *Config) []Key {
 		supported(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
 			"A name that begins with `_` is looked up as an SRV record", discoveryNames),
 		supported(sizeKey, "", "the number of servers that bootstrap the ensemble; it has no effect on a running one. 0: this server only joins", number(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
-		supported("ensemble.address", "", "the address that this server advertises to its peers, if it differs from those in ensemble.servers: a host, or host:port", endpoint(&c.Gather.Own, usualPort)),
+		supported("ensemble.address", "", "the address that this server advertises to its peers, if it differs from those in ensemble.servers: a host, or host:port", endpoint(&c.Gather.Own, defaultQuorumPort)),
 		supported("ensemble.replaceAfter", "", "the time in milliseconds after which an unreachable voter is replaced by a standby server, if there is one: 600000 by default, 0 for never",
 			millis(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
 		supported("ensemble.dns", "", "the DNS server for discovery, as in 127.0.0.1:8600; by default the system's", endpoint(&c.Gather.DNS, 53)),
@@ -65,9 +65,9 @@ func discoveryNames(p *parser, e entry) {
 			list = append(list, name)
 			continue
 		}
-		address, err := hostAndPort(name, usualPort)
+		address, err := hostAndPort(name, defaultQuorumPort)
 		if err != nil {
-			p.bad(e, fmt.Sprintf("%s: %v", properties.Printable(name), err))
+			p.bad(e, fmt.Sprintf("%s: %v", properties.TruncateAndEscape(name), err))
 			return
 		}
 		list = append(list, address)
@@ -133,7 +133,7 @@ func (p *parser) checkDiscovery() {
 			p.missing("clientPort", "not set, so no client could connect; want a port, usually 2181")
 		}
 	}
-	c.Reconfig, c.NeverAlone, c.QuorumListenOnAllIPs = true, true, !c.Gather.bindsOwn()
+	c.Reconfig, c.NeverAlone, c.QuorumListenOnAllIPs = true, true, !c.Gather.bindsAdvertisedAddress()
 	for i := range c.Servers { // the file's client ports override the stored ones
 		if s := &c.Servers[i]; s.ID == c.MyID {
 			s.ClientAddress, s.ClientPort, s.SecureAddress, s.SecurePort = c.ClientAddress, c.ClientPort, p.tls.secure.Address, p.tls.secure.Port
@@ -145,16 +145,16 @@ func (p *parser) checkDiscovery() {
 	c.InitLimit, c.SyncLimit = cmp.Or(c.InitLimit, 10), cmp.Or(c.SyncLimit, 5)
 }
 
-// bindsOwn reports whether the quorum port binds only the advertised address. It does if that is an IP address, which
+// bindsAdvertisedAddress reports whether the quorum port binds only the advertised address. It does if that is an IP address, which
 // must then be local.
-func (g Gather) bindsOwn() bool {
+func (g Gather) bindsAdvertisedAddress() bool {
 	host, _, err := net.SplitHostPort(g.Own)
 	return err == nil && net.ParseIP(host) != nil
 }
 
 // bind returns the address of the quorum port before the server has joined an ensemble.
 func (g Gather) bind() string {
-	if g.bindsOwn() {
+	if g.bindsAdvertisedAddress() {
 		return g.Own
 	}
 	return ":" + g.Port()
@@ -165,9 +165,9 @@ func (g Gather) UsesSRV() bool {
 	return slices.ContainsFunc(g.Names, func(name string) bool { return !strings.Contains(name, ":") })
 }
 
-// PortMayDiffer reports whether this server's quorum port is ambiguous: it has no advertised address, and the discovery
+// IsPortAmbiguous reports whether this server's quorum port is ambiguous: it has no advertised address, and the discovery
 // names have different ports.
-func (g Gather) PortMayDiffer() bool {
+func (g Gather) IsPortAmbiguous() bool {
 	return g.Own == "" && slices.ContainsFunc(g.Names, func(name string) bool { return !strings.HasSuffix(name, ":"+g.Port()) })
 }
 
@@ -178,7 +178,7 @@ func (g Gather) Port() string {
 			return port
 		}
 	}
-	return fmt.Sprint(usualPort)
+	return fmt.Sprint(defaultQuorumPort)
 }
 
 // readMembership loads the server id and the membership from disk, for an ensemble that uses discovery.
@@ -223,9 +223,9 @@ func (c Config) ServerLine(address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	election := n + portsApart
+	election := n + electionPortOffset
 	if election > 65535 {
-		election = n - portsApart
+		election = n - electionPortOffset
 	}
 	s := serverlist.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort, SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}
 	return s.Endpoints(), nil

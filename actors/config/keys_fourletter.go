@@ -53,7 +53,7 @@ func fourLetterWords(p *parser, e entry) {
 		}
 	}
 	if len(unknown) > 0 {
-		p.warn(e, "no such four-letter word: "+properties.Printable(strings.Join(unknown, ", ")))
+		p.warn(e, "no such four-letter word: "+properties.TruncateAndEscape(strings.Join(unknown, ", ")))
 	}
 	p.cfg.FourLetterWords = set
 }

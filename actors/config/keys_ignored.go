@@ -109,14 +109,14 @@ func ignoredKeys() []Key {
 	return list
 }
 
-// otherQuorum is the reason for refusing keys that change which servers make a quorum.
-const otherQuorum = "ignoring it would change the quorum"
+// changesQuorum is the reason for refusing keys that change which servers make a quorum.
+const changesQuorum = "ignoring it would change the quorum"
 
 // refusedKeys returns the unsupported keys that restrict access or change the quorum. Ignoring them would make the
 // server less safe than its file says.
 func refusedKeys() []Key {
 	return []Key{
-		refused("oraclePath", "a quorum oracle", otherQuorum),
+		refused("oraclePath", "a quorum oracle", changesQuorum),
 	}
 }
 

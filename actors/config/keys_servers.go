@@ -23,8 +23,8 @@ type Dynamic struct {
 
 // ReconfigRules returns the rules by which this server validates reconfig requests.
 func (c Config) ReconfigRules() serverlist.Rules {
-	return serverlist.Rules{StandaloneEnabled: !c.NeverAlone, MultiAddress: c.MultiAddress, AssignsIDs: c.Gather.Enabled(),
-		AcceptKeeperFormat: c.Keeper.File, KeeperSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
+	return serverlist.Rules{StandaloneEnabled: !c.NeverAlone, MultiAddress: c.MultiAddress, AssignsServerIDs: c.Gather.Enabled(),
+		AcceptKeeperFormat: c.Keeper.File, KeeperReconfigSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
 }
 
 // acceptsJoiners reports whether this is a one-server ensemble to which reconfig can add servers.
@@ -75,7 +75,7 @@ func (p *parser) server(e entry) {
 		err = fmt.Errorf("server %d is listed twice", id)
 	}
 	if err != nil {
-		p.rejected[someServer] = true
+		p.rejected[anyServerKey] = true
 		p.bad(e, err.Error())
 		return
 	}
@@ -109,14 +109,14 @@ func (p *parser) checkGroups() {
 			first = e
 		}
 	}
-	if first.name == "" || p.rejected[someServer] {
+	if first.name == "" || p.rejected[anyServerKey] {
 		return
 	}
 	if len(p.cfg.Servers) == 0 {
 		p.bad(first, "there are no server.N lines")
 		return
 	}
-	err := p.cfg.Groups.Check(p.cfg.List().Voters())
+	err := p.cfg.Groups.CheckAllVotersGrouped(p.cfg.List().Voters())
 	if err == nil {
 		err = p.cfg.Groups.CheckQuorumPossible(p.cfg.List().Voters())
 	}
@@ -125,6 +125,6 @@ func (p *parser) checkGroups() {
 	}
 }
 
-// someServer is the placeholder key under which the parser records that some server.N line was invalid. It suppresses
+// anyServerKey is the placeholder key under which the parser records that some server.N line was invalid. It suppresses
 // follow-up errors about settings that the line would have provided.
-const someServer = keeper.AnyRaftServer
+const anyServerKey = keeper.AnyServerKey

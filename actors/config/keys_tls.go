@@ -13,8 +13,8 @@ import (
 // storePair has the key store and the trust store for one kind of connections.
 type storePair struct{ key, trust tlsstore.Store }
 
-// tlsParts collects the values of the TLS keys while a file is parsed.
-type tlsParts struct {
+// tlsKeys collects the values of the TLS keys while a file is parsed.
+type tlsKeys struct {
 	quorum, clients storePair
 	https           httpsLines
 	anyName         bool // ssl.quorum.hostnameVerification=false

@@ -16,9 +16,9 @@ func httpsKeys(h *httpsLines) []Key {
 // httpsLines collects the values of the admin server's HTTPS keys.
 type httpsLines struct{ unified, only, needCert bool }
 
-// speaksHTTPS reports whether the admin server accepts HTTPS. With admin.portUnification=true it does so only if
+// servesHTTPS reports whether the admin server accepts HTTPS. With admin.portUnification=true it does so only if
 // there is a certificate.
-func (p *parser) speaksHTTPS() bool {
+func (p *parser) servesHTTPS() bool {
 	_, certified := p.entries[quorumKeyStore]
 	return p.cfg.Admin.Enabled && (p.tls.https.only || p.tls.https.unified && certified)
 }
@@ -29,13 +29,13 @@ func (p *parser) checkHTTPS() {
 	h := p.tls.https
 	e, said := p.entries["admin.needClientAuth"]
 	if said && h.needCert && p.cfg.Admin.Enabled && !h.only {
-		if !p.speaksHTTPS() {
+		if !p.servesHTTPS() {
 			p.bad(e, "client certificates need HTTPS; enforce it with admin.forceHttps=true")
 			return
 		}
 		p.warn(e, "clients that use plain HTTP present no certificate; admin.forceHttps=true rejects them")
 	}
-	if !p.speaksHTTPS() {
+	if !p.servesHTTPS() {
 		if h.unified && p.cfg.Admin.Enabled {
 			p.warn(p.entries["admin.portUnification"], "ignored: HTTPS needs a certificate, and "+quorumKeyStore+" is not set")
 		}

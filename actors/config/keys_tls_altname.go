@@ -83,16 +83,16 @@ func (p *parser) javaPattern(e entry) *regexp.Regexp {
 	return x
 }
 
-// otherInJava matches parts of regular expressions that mean something else in Java than in Go. Go itself
+// javaIncompatibleSyntax matches parts of regular expressions that mean something else in Java than in Go. Go itself
 // refuses what it does not support, such as (?=...) and back references.
-var otherInJava = regexp.MustCompile(`^(?:\\[0v]|\(\?[a-z]*U|&&)`)
+var javaIncompatibleSyntax = regexp.MustCompile(`^(?:\\[0v]|\(\?[a-z]*U|&&)`)
 
 // javaPattern compiles a regular expression written for Java. It refuses syntax that has a different meaning in Go.
 func javaPattern(text string) (*regexp.Regexp, error) {
 	inClass := false
 	for i := 0; i < len(text); i++ {
 		rest := text[i:]
-		if found := otherInJava.FindString(rest); found != "" && (inClass || found != "&&") {
+		if found := javaIncompatibleSyntax.FindString(rest); found != "" && (inClass || found != "&&") {
 			return nil, fmt.Errorf("%s is not supported in Troupe's regular expressions", found)
 		}
 		switch {

@@ -42,7 +42,7 @@ func (s *Secure) TLSSettings() *tlsserver.Settings {
 const clientPrefix = "ssl."
 
 // secureKeys returns the keys about TLS for clients.
-func secureKeys(t *tlsParts) []Key {
+func secureKeys(t *tlsKeys) []Key {
 	s := &t.secure
 	list := slices.Concat(storeKeys(&t.clients, "clients"), revocationKeys(&t.clients, "clients"), altNameKeys(&t.altName))
 	list = append(list,
@@ -69,18 +69,18 @@ func secureKeys(t *tlsParts) []Key {
 			boolean(&s.Unified)),
 		supported("client.certReload", "false", "whether the key and trust stores for clients are reloaded when their files change",
 			boolean(&s.Reload)),
-		supported("netty.server.outstandingHandshake.limit", fmt.Sprint(handshakes), "the maximum number of concurrent TLS handshakes",
+		supported("netty.server.outstandingHandshake.limit", fmt.Sprint(defaultMaxHandshakes), "the maximum number of concurrent TLS handshakes",
 			number(&s.Handshakes, -1, math.MaxInt32, "a number of handshakes")),
 		supported("X509AuthenticationProvider.superUser", "", "the subject of the super user's certificate, as whoami in 'troupe cli' shows it",
 			func(p *parser, e entry) { p.tls.secure.SuperUser = e.value }),
 	)
 }
 
-// handshakes is the default limit on concurrent TLS handshakes.
-const handshakes = 1000
+// defaultMaxHandshakes is the default limit on concurrent TLS handshakes.
+const defaultMaxHandshakes = 1000
 
 func secureDefaults() Secure {
-	return Secure{Settings: tlsserver.Settings{ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: 5 * time.Second, Handshakes: handshakes}}
+	return Secure{Settings: tlsserver.Settings{ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: 5 * time.Second, Handshakes: defaultMaxHandshakes}}
 }
 
 // isFalse reports whether a boolean key is false, and records a problem if its value is invalid.
@@ -115,7 +115,7 @@ func enabledProtocols(p *parser, e entry) {
 		v, known := versions[strings.ToLower(trim(name))]
 		switch {
 		case !known:
-			p.bad(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.Printable(trim(name))))
+			p.bad(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.TruncateAndEscape(trim(name))))
 			return
 		case v != 0:
 			spoken = append(spoken, v)
@@ -140,7 +140,7 @@ func cipherSuites(p *parser, e entry) {
 		if id, ok := known[trim(name)]; ok {
 			p.tls.secure.Suites = append(p.tls.secure.Suites, id)
 		} else {
-			unknown = append(unknown, properties.Printable(trim(name)))
+			unknown = append(unknown, properties.TruncateAndEscape(trim(name)))
 		}
 	}
 	switch {
@@ -191,7 +191,7 @@ func (p *parser) checkSecure() {
 	p.checkClientStores()
 	s.ClientNames = s.ClientNames && !p.tls.anyClient
 	if s.Handshakes <= 0 {
-		s.Handshakes = handshakes // without a limit, handshakes could exhaust the memory
+		s.Handshakes = defaultMaxHandshakes // without a limit, handshakes could exhaust the memory
 	}
 	s.Login, s.Audit = p.cfg.Secure.Login, p.cfg.Secure.Audit
 	p.cfg.Secure = *s

@@ -4,7 +4,7 @@ const quorumPrefix = "ssl.quorum."
 
 // quorumTLSKeys returns the ssl.quorum.* keys for TLS between servers. They take effect only with sslQuorum=true, or if
 // the admin server uses HTTPS.
-func quorumTLSKeys(t *tlsParts) []Key {
+func quorumTLSKeys(t *tlsKeys) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,
 		supported("hostnameVerification", "true", "whether a peer's certificate must be valid for the host in its server line, or for its IP address", hostnameVerification),

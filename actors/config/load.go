@@ -145,7 +145,7 @@ func (p *parser) readDynamic(text *properties.Text) {
 	if text == nil {
 		t, err := readFile(e.value)
 		if err != nil {
-			p.rejected[someServer] = true
+			p.rejected[anyServerKey] = true
 			p.bad(e, err.Error())
 			return
 		}
@@ -177,7 +177,7 @@ func (p *parser) readMyID() {
 		return
 	}
 	p.myID = filepath.Join(p.cfg.DataDir, "myid")
-	data, err := properties.ReadPrefix(p.myID, 256)
+	data, err := properties.ReadFilePrefix(p.myID, 256)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -198,7 +198,7 @@ func (p *parser) readMyID() {
 		p.badMyID(nil, err.Error())
 		return
 	}
-	value, _, _ := strings.Cut(trim(t.Normalized().Content), "\n")
+	value, _, _ := strings.Cut(trim(t.NormalizeSpaces().Content), "\n")
 	value = trim(value)
 	if value == "" || strings.Trim(strings.TrimPrefix(value, "-"), "0123456789") != "" {
 		err = errors.New("want this server's id, and nothing else")
@@ -216,7 +216,7 @@ func (p *parser) badMyID(value *string, reason string) {
 	p.rejected["myid"] = true
 	problem := Problem{File: p.myID, Key: "myid", Reason: reason}
 	if value != nil {
-		problem.Line, problem.Value = 1, properties.Printable(*value)
+		problem.Line, problem.Value = 1, properties.TruncateAndEscape(*value)
 	}
 	p.problems = append(p.problems, problem)
 }

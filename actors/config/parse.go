@@ -44,7 +44,7 @@ func readBounded(r io.Reader, file string) (properties.Text, error) {
 	if err != nil {
 		return properties.Text{}, fmt.Errorf("read %s: %w", file, err)
 	}
-	return t.Normalized(), nil
+	return t.NormalizeSpaces(), nil
 }
 
 // parser holds the state of parsing one zoo.cfg, together with its myid file and dynamic configuration file.
@@ -62,7 +62,7 @@ type parser struct {
 
 	peerType  serverlist.PeerType // value of the key peerType
 	sslQuorum bool
-	tls       tlsParts
+	tls       tlsKeys
 
 	waiting  map[*prerequisite][]deferredLine
 	rejected map[string]bool // keys whose values were refused
@@ -90,7 +90,7 @@ type entry struct {
 	flag       bool   // the entry comes from a JVM flag
 
 	lossy, badEscape bool // the value has a probably unintended backslash escape, or an invalid \u escape
-	odd              properties.EncodingIssue
+	encodingIssue    properties.EncodingIssue
 }
 
 // noun returns "flag" or "line", depending on where the entry comes from, for use in messages.
@@ -112,7 +112,7 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 		last[keyName(l.Key)] = i
 	}
 	for i, l := range lines {
-		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape, badEscape: l.HasBadEscape, odd: l.Encoding}
+		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape, badEscape: l.HasBadEscape, encodingIssue: l.Encoding}
 		if last[e.name] != i {
 			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
 			continue
@@ -127,15 +127,15 @@ func (p *parser) take(e entry, r rule) {
 	switch {
 	case e.badEscape:
 		p.refuse(e, `a \u needs four hexadecimal digits after it; in a path write / or \\`)
-	case e.odd == properties.InvalidEncoding && p.matters(e.name):
+	case e.encodingIssue == properties.InvalidEncoding && p.hasEffect(e.name):
 		p.refuse(e, "the file is not valid UTF-8; save the file as UTF-8")
 	default:
 		r(p, e)
 	}
 }
 
-// matters reports whether a key is known and not ignored.
-func (p *parser) matters(name string) bool {
+// hasEffect reports whether a key is known and not ignored.
+func (p *parser) hasEffect(name string) bool {
 	k, ok := p.keys.find(name)
 	return ok && k.KeySupport != Ignored
 }
@@ -192,7 +192,7 @@ func (p *parser) bad(e entry, reason string) {
 	}
 	p.rejected[e.name] = true
 	p.problems = append(p.problems,
-		Problem{File: e.file, Line: e.line, Key: e.key, Value: properties.Printable(e.value), Reason: reason})
+		Problem{File: e.file, Line: e.line, Key: e.key, Value: properties.TruncateAndEscape(e.value), Reason: reason})
 }
 
 // refuse records a configuration error whose message omits the value, because it is irrelevant or may be secret.

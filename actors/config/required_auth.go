@@ -10,9 +10,9 @@ const (
 	needCertKey   = "admin.needClientAuth"
 )
 
-// RequiredAuthKey returns the key that requires all clients to authenticate, or "" if there is none. The admin server
+// KeyRequiringAuth returns the key that requires all clients to authenticate, or "" if there is none. The admin server
 // then requires authentication, too.
-func (c *Config) RequiredAuthKey() string {
+func (c *Config) KeyRequiringAuth() string {
 	l, s, h := &c.Secure.Login, &c.Secure, c.Admin.HTTPS
 	switch {
 	case len(l.Required) > 0 && !slices.Contains(l.Required, "ip"): // requiring the ip scheme restricts nobody, since every client has an address
@@ -28,8 +28,8 @@ func (c *Config) RequiredAuthKey() string {
 	return ""
 }
 
-// AllowsAnonymousReset reports whether unauthenticated callers may reset counters, by four-letter words and through the
+// AllowsAnonymousStatsReset reports whether unauthenticated callers may reset counters, by four-letter words and through the
 // admin server.
-func (c *Config) AllowsAnonymousReset() bool {
+func (c *Config) AllowsAnonymousStatsReset() bool {
 	return c.FourLetterWords["srst"] && c.FourLetterWords["crst"] && c.FourLetterWords["stmk"]
 }

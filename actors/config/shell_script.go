@@ -15,12 +15,12 @@ import (
 // compute are unknown.
 type script struct {
 	vars map[string]string
-	// places maps each variable name, and each word in a value, to the file and line where it first occurred.
-	places  map[string]position
-	skipped []jvmFlag // flags that only a shell could evaluate
-	file    string    // name of the script that is being read
-	text    string    // source text of the script that is being read
-	lines   []string  // the lines of that source text
+	// positions maps each variable name, and each word in a value, to the file and line where it first occurred.
+	positions map[string]position
+	skipped   []jvmFlag // flags that only a shell could evaluate
+	file      string    // name of the script that is being read
+	text      string    // source text of the script that is being read
+	lines     []string  // the lines of that source text
 }
 
 // position is a file name and line number, for messages.
@@ -34,8 +34,8 @@ func (p position) String() string { return place(p.file, p.line) }
 // jvmFlag is one argument of the JVM's command line, with the file and line that it comes from.
 type jvmFlag struct {
 	position
-	word   string
-	others string // the environment variable that the flag comes from, if other programs share that variable
+	word           string
+	sharedVariable string // the environment variable that the flag comes from, if other programs share that variable
 }
 
 // unknownPart replaces a part of a value that only a shell could compute.
@@ -47,7 +47,7 @@ const restOfFile = "the rest of the file"
 // newScript returns a script with the variables of the environment, and those that Apache ZooKeeper's
 // scripts set for a configuration in dir.
 func newScript(dir string) *script {
-	s := &script{vars: map[string]string{}, places: map[string]position{}}
+	s := &script{vars: map[string]string{}, positions: map[string]position{}}
 	for _, name := range []string{"ZOOBINDIR", "ZOOKEEPER_PREFIX", "BASH_SOURCE", "RANDOM"} {
 		s.vars[name] = unknownPart
 	}
@@ -65,8 +65,8 @@ func newScript(dir string) *script {
 func (s *script) assign(name, value string, at func(word string) position) {
 	s.vars[name] = value
 	for _, word := range append(splitWords(value), name) {
-		if _, met := s.places[word]; !met {
-			s.places[word] = at(word)
+		if _, met := s.positions[word]; !met {
+			s.positions[word] = at(word)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func (s *script) assign(name, value string, at func(word string) position) {
 func (s *script) flags(name string) []jvmFlag {
 	var list []jvmFlag
 	for _, word := range splitWords(s.vars[name]) {
-		list = append(list, jvmFlag{position: s.places[word], word: word})
+		list = append(list, jvmFlag{position: s.positions[word], word: word})
 	}
 	return list
 }

@@ -19,9 +19,9 @@ func autoFinalize(p *parser, e entry) {
 	}
 }
 
-// HoldsClusterVersion reports whether a peer's shared settings have upgrade.autoFinalize=false, which keeps the cluster
+// PeerHoldsClusterVersion reports whether a peer's shared settings have upgrade.autoFinalize=false, which keeps the cluster
 // version from being raised automatically.
-func HoldsClusterVersion(theirs []peermsg.Setting) bool {
+func PeerHoldsClusterVersion(theirs []peermsg.Setting) bool {
 	return slices.Contains(theirs, peermsg.Setting{Key: autoFinalizeKey, Value: "false"})
 }
 
@@ -30,8 +30,8 @@ func ReleaseSetting() peermsg.Setting {
 	return peermsg.Setting{Key: releaseKey, Value: version.Release()}
 }
 
-// ReleaseOf returns the release that a peer has announced, "" if it is too old to announce one.
-func ReleaseOf(theirs []peermsg.Setting) string {
+// PeerRelease returns the release that a peer has announced, "" if it is too old to announce one.
+func PeerRelease(theirs []peermsg.Setting) string {
 	if i := slices.IndexFunc(theirs, func(s peermsg.Setting) bool { return s.Key == releaseKey }); i >= 0 {
 		return theirs[i].Value
 	}

@@ -69,7 +69,7 @@ func (p *parser) checkClientPort() {
 	const agree = "make them equal or remove one"
 	port, hasPort := p.entries["clientPort"]
 	address, hasAddress := p.entries["clientPortAddress"]
-	if p.rejected["clientPort"] || p.rejected["clientPortAddress"] || p.rejected[someServer] {
+	if p.rejected["clientPort"] || p.rejected["clientPortAddress"] || p.rejected[anyServerKey] {
 		return
 	}
 	s, listed := p.self()
@@ -117,7 +117,7 @@ func (p *parser) checkServers() {
 // brain). As in Apache ZooKeeper, a standalone server's id may differ from that of its only server.N line if the file
 // has a clientPort.
 func (p *parser) checkMyID() {
-	if len(p.cfg.Servers) == 0 || p.rejected["myid"] || p.rejected[someServer] {
+	if len(p.cfg.Servers) == 0 || p.rejected["myid"] || p.rejected[anyServerKey] {
 		return
 	}
 	_, listed := p.self()
@@ -157,7 +157,7 @@ func (p *parser) wantMyID() string {
 // refuses a standalone observer.
 func (p *parser) checkPeerType() {
 	e, ok := p.entries["peerType"]
-	if !ok || p.rejected[e.name] || p.rejected[someServer] {
+	if !ok || p.rejected[e.name] || p.rejected[anyServerKey] {
 		return
 	}
 	s, listed := p.self()

@@ -86,7 +86,7 @@ func (p *parser) path(e entry) (string, bool) {
 		return "", false
 	}
 	if reason := suspiciousPath(e); reason != "" {
-		p.warn(e, reason+", so the value is read as "+properties.Printable(e.value))
+		p.warn(e, reason+", so the value is read as "+properties.TruncateAndEscape(e.value))
 	}
 	return e.value, true
 }
@@ -96,9 +96,9 @@ func suspiciousPath(e entry) string {
 	switch {
 	case e.lossy:
 		return `a backslash is an escape in this file (write / or \\)`
-	case e.odd == properties.Latin1:
+	case e.encodingIssue == properties.Latin1:
 		return "the file is not UTF-8, so it is read as ISO 8859-1, as Java does"
-	case commentBehind.MatchString(e.value):
+	case trailingComment.MatchString(e.value):
 		return "a comment needs its own line"
 	case strings.ContainsAny(e.value[:1], `"'`):
 		return "quotation marks are taken literally"
@@ -110,8 +110,8 @@ func suspiciousPath(e entry) string {
 	return ""
 }
 
-// commentBehind matches what looks like a trailing comment after a path.
-var commentBehind = regexp.MustCompile(`\s(#|//|;|!)`)
+// trailingComment matches what looks like a trailing comment after a path.
+var trailingComment = regexp.MustCompile(`\s(#|//|;|!)`)
 
 // address parses the value of e as an address of this machine to listen on.
 func (p *parser) address(e entry) (string, bool) {

@@ -6,16 +6,16 @@
 //	go build -tags faults -o troupe-faults ./cmd/troupe
 //
 // A server has to tolerate the loss of messages from other servers, which are of the
-// kind KindPeerFrame. It need not survive the loss of messages between its own actors, since
+// kind KindPeerMessage. It need not survive the loss of messages between its own actors, since
 // these cannot be lost: an actor might block forever, or the server might diverge from
 // the others. Such a loss can be injected anyway, as an experiment.
 package inject
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// KindPeerFrame is the fault injection target for messages that arrive from other servers. All other targets are kinds
+// KindPeerMessage is the fault injection target for messages that arrive from other servers. All other targets are kinds
 // of actors.
-const KindPeerFrame = "frame"
+const KindPeerMessage = "frame"
 
 // Crash is a message that makes the receiving actor panic. It works only with the build tag "faults".
 type Crash struct{ Reason string }

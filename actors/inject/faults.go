@@ -14,8 +14,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// delayFor is how long a DelayMessages fault is in effect.
-const delayFor = time.Second
+// delayFaultDuration is how long a DelayMessages fault is in effect.
+const delayFaultDuration = time.Second
 
 // faults holds the delay and the drops that are pending for the messages to one kind of actor.
 type faults struct {
@@ -25,9 +25,9 @@ type faults struct {
 	drop  int       // number of messages to drop
 }
 
-// kinds holds the pending faults for each kind of actor, and for frames from other servers (KindPeerFrame).
+// kinds holds the pending faults for each kind of actor, and for frames from other servers (KindPeerMessage).
 var kinds = func() map[string]*faults {
-	all := map[string]*faults{KindPeerFrame: {}}
+	all := map[string]*faults{KindPeerMessage: {}}
 	for kind := range strings.FieldsSeq(
 		"server replica txlog checkpoint tree peer elector leader follower link gateway session") {
 		all[kind] = &faults{}
@@ -35,7 +35,7 @@ var kinds = func() map[string]*faults {
 	return all
 }()
 
-// CheckKind returns an error unless kind is a kind of actor, or KindPeerFrame.
+// CheckKind returns an error unless kind is a kind of actor, or KindPeerMessage.
 func CheckKind(kind string) error {
 	if kinds[kind] == nil {
 		return fmt.Errorf("kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
@@ -52,7 +52,7 @@ func DelayMessages(kind string, by time.Duration) error {
 	f := kinds[kind]
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.delay, f.until = by, time.Now().Add(delayFor)
+	f.delay, f.until = by, time.Now().Add(delayFaultDuration)
 	return nil
 }
 

@@ -58,7 +58,7 @@ func TestDelayMessages_FaultEndsAfterOneSecond(t *testing.T) {
 		if got := received(t, "tree", "a", "b"); len(got) != 2 || time.Since(begun) != 2*by {
 			t.Errorf("got %v after %v, want 2 messages after %v", got, time.Since(begun), 2*by)
 		}
-		time.Sleep(delayFor)
+		time.Sleep(delayFaultDuration)
 		begun = time.Now()
 		if received(t, "tree", "a"); time.Since(begun) != 0 {
 			t.Error("a message was delayed after the fault's one second had passed")
@@ -67,8 +67,8 @@ func TestDelayMessages_FaultEndsAfterOneSecond(t *testing.T) {
 }
 
 func TestLost_DropsOnlyTheRequestedNumberOfPeerMessages(t *testing.T) {
-	require.NoError(t, DropMessages(KindPeerFrame, 1))
-	if first, second := Lost(KindPeerFrame), Lost(KindPeerFrame); !first || second {
+	require.NoError(t, DropMessages(KindPeerMessage, 1))
+	if first, second := Lost(KindPeerMessage), Lost(KindPeerMessage); !first || second {
 		t.Errorf("first frame lost = %t, second = %t; want true, false", first, second)
 	}
 }
@@ -85,7 +85,7 @@ func TestJumpClock_ShiftsTheWallClock(t *testing.T) {
 	}
 }
 
-// TestActorKinds_MatchTheSupervisionTree checks that the injectable kinds are KindPeerFrame and the actors in the
+// TestActorKinds_MatchTheSupervisionTree checks that the injectable kinds are KindPeerMessage and the actors in the
 // supervision tree of actors/doc.go.
 func TestActorKinds_MatchTheSupervisionTree(t *testing.T) {
 	doc, err := os.ReadFile("../doc.go")

@@ -16,15 +16,15 @@ type TestControl struct {
 	sent   atomic.Int64                  // number of messages between actors
 }
 
-// worldID is the key under which an actor system keeps its TestControl.
-var worldID = extensions.NextExtensionID()
+// testControlID is the key under which an actor system keeps its TestControl.
+var testControlID = extensions.NextExtensionID()
 
 // ExtensionID implements extensions.Extension.
-func (*TestControl) ExtensionID() extensions.ExtensionID { return worldID }
+func (*TestControl) ExtensionID() extensions.ExtensionID { return testControlID }
 
 // TestControlOf returns the TestControl of an actor system, or nil if it has none.
 func TestControlOf(s *actor.ActorSystem) *TestControl {
-	w, _ := s.Extensions.Get(worldID).(*TestControl)
+	w, _ := s.Extensions.Get(testControlID).(*TestControl)
 	return w
 }
 
@@ -64,8 +64,8 @@ func (w *TestControl) WaitWhileHalted() {
 	}
 }
 
-// Clock returns the current wall-clock time of an actor's server, including any offset that a test has set.
-func Clock(c actor.Context) time.Time {
+// ServerTime returns the current wall-clock time of an actor's server, including any offset that a test has set.
+func ServerTime(c actor.Context) time.Time {
 	if w := TestControlOf(c.ActorSystem()); w != nil {
 		return Wall().Add(time.Duration(w.offset.Load()))
 	}

@@ -110,19 +110,19 @@ func decodeLine(line string) (string, EncodingIssue) {
 	return string(runes), Latin1
 }
 
-// copiedSpaces replaces characters that look like a space, or are invisible. They get into files when
+// lookalikeSpaces replaces characters that look like a space, or are invisible. They get into files when
 // text is copied from a web page.
-var copiedSpaces = strings.NewReplacer("\u00a0", " ", "\u2007", " ", "\u202f", " ", "\u3000", " ",
+var lookalikeSpaces = strings.NewReplacer("\u00a0", " ", "\u2007", " ", "\u202f", " ", "\u3000", " ",
 	"\u200b", "", "\u2060", "", "\ufeff", "")
 
-// Normalized returns the text without the look-alike and invisible spaces that copying from a web page introduces.
-func (t Text) Normalized() Text {
-	t.Content = copiedSpaces.Replace(t.Content)
+// NormalizeSpaces returns the text without the look-alike and invisible spaces that copying from a web page introduces.
+func (t Text) NormalizeSpaces() Text {
+	t.Content = lookalikeSpaces.Replace(t.Content)
 	return t
 }
 
-// IsNormalized reports whether t is clean text: validly encoded, and without control characters but tab and newline.
-func (t Text) IsNormalized() bool {
+// IsCleanText reports whether t is clean text: validly encoded, and without control characters but tab and newline.
+func (t Text) IsCleanText() bool {
 	return len(t.encodingIssues) == 0 && !strings.ContainsFunc(t.Content, func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r == 0x7f || r == utf8.RuneError
 	})
@@ -141,8 +141,8 @@ func (t Text) encodingIssue(p Property) EncodingIssue {
 	return worst
 }
 
-// ReadPrefix reads the beginning of a file, up to the given number of bytes.
-func ReadPrefix(path string, most int64) ([]byte, error) {
+// ReadFilePrefix reads the beginning of a file, up to the given number of bytes.
+func ReadFilePrefix(path string, most int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 
 const maxShown = 60 // maximum number of characters of a value that a message shows
 
-// Printable shortens and escapes a value for one line of a message.
-func Printable(value string) string {
+// TruncateAndEscape shortens and escapes a value for one line of a message.
+func TruncateAndEscape(value string) string {
 	r := []rune(value)
 	if len(r) > maxShown {
 		value = string(r[:maxShown]) + "..."

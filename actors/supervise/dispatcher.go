@@ -48,9 +48,9 @@ func (w *workers) run(fn func()) {
 	}
 }
 
-// KeepIdleWorkers sets whether idle worker goroutines are pooled. With false, every worker exits as soon as it is idle,
+// PoolIdleWorkers sets whether idle worker goroutines are pooled. With false, every worker exits as soon as it is idle,
 // so that no goroutine is left once the last server in the process has stopped.
-func KeepIdleWorkers(keep bool) { dispatcher.keep(keep) }
+func PoolIdleWorkers(keep bool) { dispatcher.keep(keep) }
 
 func (w *workers) keep(keep bool) {
 	for w.ending.Store(!keep); !keep && w.idle.Load() > 0; {
@@ -62,9 +62,9 @@ func (w *workers) keep(keep bool) {
 	}
 }
 
-// WithSharedWorkers calls start, and makes the actors that it spawns, and their children, run on this package's
+// SpawnOnWorkerPool calls start, and makes the actors that it spawns, and their children, run on this package's
 // dispatcher. It exists for Proto.Actor's Remote, which builds its own props.
-func WithSharedWorkers(root *actor.RootContext, start func()) {
+func SpawnOnWorkerPool(root *actor.RootContext, start func()) {
 	spawned := func(o actor.PropsOption) actor.SpawnMiddleware {
 		return func(next actor.SpawnFunc) actor.SpawnFunc {
 			return func(s *actor.ActorSystem, id string, p *actor.Props, parent actor.SpawnerContext) (*actor.PID, error) {

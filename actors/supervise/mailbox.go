@@ -9,19 +9,19 @@ import (
 	"troupe/actors/inject"
 )
 
-// keptCapacity is how many messages an empty mailbox keeps room for. It is small because a server
+// idleCapacity is how many messages an empty mailbox keeps room for. It is small because a server
 // has a mailbox for each client, and most clients are idle.
-const keptCapacity = 8
+const idleCapacity = 8
 
 // mailbox is a Proto.Actor mailbox that takes little memory when it is empty, and locks one mutex per message. It is
 // unbounded, since senders never block: flow control at the sources limits the messages in flight. It does not support
 // middleware and batches, which no actor here uses.
 type mailbox struct {
-	invoker    actor.MessageInvoker
-	dispatcher actor.Dispatcher
-	process    func()              // the method value m.run, allocated once
-	inline     bool                // an idle actor handles each message on the sender's goroutine
-	world      *inject.TestControl // a test's control over the clock and pauses; nil in production
+	invoker     actor.MessageInvoker
+	dispatcher  actor.Dispatcher
+	process     func()              // the method value m.run, allocated once
+	inline      bool                // an idle actor handles each message on the sender's goroutine
+	testControl *inject.TestControl // a test's control over the clock and pauses; nil in production
 
 	mu           sync.Mutex
 	system, user queue
@@ -37,7 +37,7 @@ func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher acto
 	defer m.mu.Unlock()
 	m.invoker, m.dispatcher, m.process = invoker, dispatcher, m.run
 	if c, ok := invoker.(actor.Context); ok {
-		m.world = inject.TestControlOf(c.ActorSystem())
+		m.testControl = inject.TestControlOf(c.ActorSystem())
 	}
 }
 
@@ -62,12 +62,12 @@ func (m *mailbox) PostUserMessage(message any) {
 		message = d.message
 	}
 	m.mu.Lock()
-	m.world.CountMessage()
+	m.testControl.CountMessage()
 	m.user.push(message)
 	switch due := m.wake(!m.suspended); {
 	case due && here:
 		d.idle = m
-	case due && (!m.inline || m.handle(directMessages)):
+	case due && (!m.inline || m.handle(maxInlineMessages)):
 		m.dispatcher.Schedule(m.process)
 	}
 }
@@ -103,7 +103,7 @@ type direct struct {
 // That saves a goroutine wake-up, which costs as much as answering a read. The sender should have little else to do.
 func SendInline(c actor.SenderContext, to *actor.PID, message any) {
 	d := &direct{message: message}
-	if c.Send(to, d); d.idle != nil && d.idle.handle(directMessages) {
+	if c.Send(to, d); d.idle != nil && d.idle.handle(maxInlineMessages) {
 		d.idle.dispatcher.Schedule(d.idle.process)
 	}
 }
@@ -114,9 +114,9 @@ func WithInlineDelivery(p *actor.Props) *actor.Props {
 	return p.Configure(actor.WithMailbox(func() actor.Mailbox { return &mailbox{inline: true} }))
 }
 
-// directMessages is the maximum number of messages that a sender processes inline for another actor, while its own work
+// maxInlineMessages is the maximum number of messages that a sender processes inline for another actor, while its own work
 // waits.
-const directMessages = 4
+const maxInlineMessages = 4
 
 // run handles messages until there are none.
 func (m *mailbox) run() {
@@ -127,7 +127,7 @@ func (m *mailbox) run() {
 
 // handle processes a bounded number of messages. It reports whether more may be waiting, which is the case after
 // reaching the bound and after a panic.
-func (m *mailbox) handle(most int) (more bool) {
+func (m *mailbox) handle(limit int) (more bool) {
 	var message any
 	defer func() {
 		if p := recover(); p != nil {
@@ -135,8 +135,8 @@ func (m *mailbox) handle(most int) (more bool) {
 			m.invoker.EscalateFailure(p, message)
 		}
 	}()
-	for range most {
-		m.world.WaitWhileHalted()
+	for range limit {
+		m.testControl.WaitWhileHalted()
 		var what kind
 		switch message, what = m.next(); what {
 		case none:
@@ -204,7 +204,7 @@ func (q *queue) pop() any {
 	q.head++
 	switch {
 	case q.head < len(q.all):
-	case cap(q.all) > keptCapacity:
+	case cap(q.all) > idleCapacity:
 		*q = queue{}
 	default:
 		q.all, q.head = q.all[:0], 0

@@ -37,11 +37,11 @@ func TestQueue_IsFirstInFirstOut(t *testing.T) {
 					t.Fatalf("the queue still references %v at index %d, want nil outside of %d to %d", m, i, q.head, len(q.all))
 				}
 			}
-			if q.len() == 0 && cap(q.all) > keptCapacity {
-				t.Fatalf("the empty queue has capacity %d, want at most %d", cap(q.all), keptCapacity)
+			if q.len() == 0 && cap(q.all) > idleCapacity {
+				t.Fatalf("the empty queue has capacity %d, want at most %d", cap(q.all), idleCapacity)
 			}
-			if cap(q.all) > 4*most+keptCapacity {
-				t.Fatalf("capacity = %d for at most %d messages, want at most %d", cap(q.all), most, 4*most+keptCapacity)
+			if cap(q.all) > 4*most+idleCapacity {
+				t.Fatalf("capacity = %d for at most %d messages, want at most %d", cap(q.all), most, 4*most+idleCapacity)
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func TestMailbox_KeepsEachSendersOrder(t *testing.T) {
 		})
 	}
 	senders.Wait()
-	wait.For(t, c.done)
+	wait.Receive(t, c.done)
 }
 
 // to is an actor context that sends all messages to one mailbox.
@@ -205,14 +205,14 @@ func TestSendInline_RunsIdleActorOnSendersGoroutine(t *testing.T) {
 	send("4")
 	expect("running", 0, "4", "5")
 
-	left := 2 * directMessages
+	left := 2 * maxInlineMessages
 	s.on["again"] = func() {
 		if left--; left > 0 {
 			m.PostUserMessage("again")
 		}
 	}
 	send("again")
-	expect("busy with itself", 1, slices.Repeat([]any{"again"}, directMessages)...)
+	expect("busy with itself", 1, slices.Repeat([]any{"again"}, maxInlineMessages)...)
 	if left != 0 {
 		t.Errorf("%d messages are left, want 0", left)
 	}

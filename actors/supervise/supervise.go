@@ -72,14 +72,14 @@ func (g *guard) logPanic(c actor.Context) {
 	}
 }
 
-// bridge writes Proto.Actor's log lines to the server's log.
-type bridge struct{ log zerolog.Logger }
+// logAdapter writes Proto.Actor's log lines to the server's log.
+type logAdapter struct{ log zerolog.Logger }
 
-func (b bridge) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
-func (b bridge) WithAttrs([]slog.Attr) slog.Handler           { return b }
-func (b bridge) WithGroup(string) slog.Handler                { return b }
+func (b logAdapter) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
+func (b logAdapter) WithAttrs([]slog.Attr) slog.Handler           { return b }
+func (b logAdapter) WithGroup(string) slog.Handler                { return b }
 
-func (b bridge) Handle(_ context.Context, r slog.Record) error {
+func (b logAdapter) Handle(_ context.Context, r slog.Record) error {
 	e := b.log.Warn().Str("code", "actor_library_warning").Str("lib", "proto.actor")
 	r.Attrs(func(a slog.Attr) bool {
 		switch v := a.Value.Any().(type) {
@@ -99,7 +99,7 @@ func (b bridge) Handle(_ context.Context, r slog.Record) error {
 // LoggerFactory returns the logger for Proto.Actor. It logs only warnings and errors, and not the
 // contents of messages, which may be clients' data.
 func LoggerFactory(log zerolog.Logger) func(*actor.ActorSystem) *slog.Logger {
-	return func(*actor.ActorSystem) *slog.Logger { return slog.New(bridge{log}) }
+	return func(*actor.ActorSystem) *slog.Logger { return slog.New(logAdapter{log}) }
 }
 
 // ActorKind returns the kind of actor for a PID's id: the last path component without the instance number. For example,

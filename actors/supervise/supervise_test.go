@@ -54,22 +54,22 @@ func TestProps_PanicStopsTheActorAndNotifiesItsParent(t *testing.T) {
 			}
 		})
 	}))
-	pids := wait.For(t, children)
+	pids := wait.Receive(t, children)
 	why := errors.New("a full disk")
 	sys.Root.Send(pids[0], "before")
 	sys.Root.Send(pids[0], why)
 	sys.Root.Send(pids[0], "after")
-	if m := wait.For(t, failed); m.Child.Id != pids[0].Id || m.Reason != why {
+	if m := wait.Receive(t, failed); m.Child.Id != pids[0].Id || m.Reason != why {
 		t.Errorf("got %+v; want the first actor and its failure reason", m)
 	}
 	sys.Root.Send(pids[1], bug("a test"))
-	if m := wait.For(t, failed); ActorKind(m.Child.Id) != "two" || !strings.Contains(fmt.Sprint(m.Reason), "a test") {
+	if m := wait.Receive(t, failed); ActorKind(m.Child.Id) != "two" || !strings.Contains(fmt.Sprint(m.Reason), "a test") {
 		t.Errorf("got %+v; want the second actor and its panic value", m)
 	}
 	if err := sys.Root.StopFuture(pids[0]).Wait(); err != nil {
 		t.Fatal(err)
 	}
-	if m := wait.For(t, handled); m != "before" || len(handled) != 0 || starts.Load() != 2 {
+	if m := wait.Receive(t, handled); m != "before" || len(handled) != 0 || starts.Load() != 2 {
 		t.Errorf("handled %q and %d more messages after %d starts, want only \"before\" and 2 starts", m, len(handled), starts.Load())
 	}
 	given, bug, _ := strings.Cut(strings.TrimSpace(out.String()), "\n")
@@ -134,7 +134,7 @@ func TestDispatcher_RunsEachFunctionOnce(t *testing.T) {
 	wait.Until(t, "no more workers are kept than may be", func() bool { return dispatcher.idle.Load() <= maxIdle }) // a worker is counted as idle just before it exits
 }
 
-// TestWithSharedWorkers_AppliesToChildActors: the children of actors that are spawned inside WithSharedWorkers run on
+// TestWithSharedWorkers_AppliesToChildActors: the children of actors that are spawned inside SpawnOnWorkerPool run on
 // the shared workers, and no other actors do.
 func TestWithSharedWorkers_AppliesToChildActors(t *testing.T) {
 	sys := actor.NewActorSystem()
@@ -152,12 +152,12 @@ func TestWithSharedWorkers_AppliesToChildActors(t *testing.T) {
 			}
 		}))
 	}
-	WithSharedWorkers(sys.Root, spawn)
-	if s := wait.For(t, stacks); !strings.Contains(s, "(*workers).run") {
+	SpawnOnWorkerPool(sys.Root, spawn)
+	if s := wait.Receive(t, stacks); !strings.Contains(s, "(*workers).run") {
 		t.Errorf("the child runs on a goroutine of its own:\n%s", s)
 	}
 	spawn()
-	if s := wait.For(t, stacks); strings.Contains(s, "(*workers).run") {
+	if s := wait.Receive(t, stacks); strings.Contains(s, "(*workers).run") {
 		t.Errorf("a child that was spawned later, outside the wrapped call, runs on a shared worker:\n%s", s)
 	}
 }

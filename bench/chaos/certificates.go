@@ -104,8 +104,8 @@ func replaceFile(file string, content []byte) error {
 	return os.Rename(file+".new", file)
 }
 
-// certify creates a CA, and issues each server's initial certificate.
-func certify(e *mesh.Ensemble) (*ca, error) {
+// issueInitialCerts creates a CA, and issues each server's initial certificate.
+func issueInitialCerts(e *mesh.Ensemble) (*ca, error) {
 	a, err := newCA()
 	if err != nil {
 		return nil, err
@@ -125,5 +125,5 @@ func rotateCA(s *injector) error {
 	}
 	*s.ca = next
 	s.undo = append(s.undo, func() error { return trust(s.Ensemble, next) })
-	return end(someone, syscall.SIGKILL)(s)
+	return end(anyServer, syscall.SIGKILL)(s)
 }

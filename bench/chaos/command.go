@@ -47,7 +47,7 @@ func New() *cobra.Command {
 	for _, f := range o.Faults {
 		faults = append(faults, string(f))
 	}
-	list, network, targets, rounds := false, automatic, []string{o.Target}, 1
+	list, network, targets, rounds := false, autoNetwork, []string{o.Target}, 1
 	cmd := &cobra.Command{
 		Use:          "chaos",
 		Short:        "Inject faults into an ensemble and check the clients' histories",
@@ -66,7 +66,7 @@ func New() *cobra.Command {
 				o.Faults = append(o.Faults, Fault(f))
 			}
 			if slices.Equal(faults, []string{"all"}) {
-				o.Faults, o.faultsNamed = everyFault(), false
+				o.Faults, o.faultsNamed = allFaultNames(), false
 			}
 			return runAll(cmd, o, targets, rounds)
 		},
@@ -75,7 +75,7 @@ func New() *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&targets, "target", targets, "troupe, apache, or both, one after the other")
 	fs.IntVar(&rounds, "rounds", rounds, "runs of each target, with consecutive seeds")
-	fs.IntVar(&o.Servers, "servers", o.Servers, "number of voters")
+	fs.IntVar(&o.Voters, "servers", o.Voters, "number of voters")
 	fs.IntVar(&o.Observers, "observers", 0, "number of observers")
 	fs.BoolVar(&o.TLS, "tls", false, "the servers authenticate each other with certificates")
 	fs.BoolVar(&o.LinearizableReads, "linearizable-reads", false, "set linearizableReads=true, and check reads without a sync before them")
@@ -86,7 +86,7 @@ func New() *cobra.Command {
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault")
-	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
+	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
 	fs.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the system's temporary directory if empty")
@@ -94,31 +94,31 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// automatic is the value of --network that selects network namespaces if this machine allows them, and TCP
+// autoNetwork is the value of --network that selects network namespaces if this machine allows them, and TCP
 // proxies otherwise.
-const automatic = "auto"
+const autoNetwork = "auto"
 
 // selectNetwork sets the network between the servers. For network namespaces it re-executes this binary in a network
 // namespace, and exits with that process's status.
 func selectNetwork(cmd *cobra.Command, o *Options, n Network) error {
 	switch o.Network = n; n {
-	case Proxies, Loopback:
+	case ProxyNetwork, LoopbackNetwork:
 		return nil
-	case LAN, automatic:
+	case NamespaceNetwork, autoNetwork:
 	default:
 		return fmt.Errorf("network %q: want lan, proxies, loopback or auto", n)
 	}
 	inside, status, err := lan.Private()
 	switch {
 	case inside:
-		o.Network = LAN
+		o.Network = NamespaceNetwork
 		return nil
 	case err == nil:
 		os.Exit(status)
-	case n == LAN:
+	case n == NamespaceNetwork:
 		return err
 	}
-	o.Network = Proxies
+	o.Network = ProxyNetwork
 	_, err = fmt.Fprintf(cmd.ErrOrStderr(), "the servers are connected through proxies, because a private network is not available: %v\n", err)
 	return err
 }
@@ -149,7 +149,7 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	o.Progress = cmd.ErrOrStderr()
-	var all Comparison
+	var all RunComparison
 	for round := range rounds {
 		for _, target := range targets {
 			run := o
@@ -206,7 +206,7 @@ func (o *Options) injectableFaults() (faults []Fault, err error) {
 			continue
 		case o.faultsNamed:
 			return nil, err
-		case errors.Is(err, servers.ErrNotInjectable):
+		case errors.Is(err, servers.ErrNoFaultInjection):
 			if told {
 				continue
 			}

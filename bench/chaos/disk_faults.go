@@ -19,7 +19,7 @@ import (
 func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(follower)[0]
-		if err := s.replace(v); err != nil {
+		if err := s.wipeCorrupted(v); err != nil {
 			return err
 		}
 		s.damaged[v] = true
@@ -31,9 +31,9 @@ func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	}
 }
 
-// replace restarts the servers that earlier faults have corrupted, except server v, with empty disks. That way at most
+// wipeCorrupted restarts the servers that earlier faults have corrupted, except server v, with empty disks. That way at most
 // one server is corrupt at a time, never a quorum.
-func (s *injector) replace(v int) error {
+func (s *injector) wipeCorrupted(v int) error {
 	for r := range s.damaged {
 		if r == v {
 			continue
@@ -69,8 +69,8 @@ func (s *injector) start(which ...int) error {
 	return err
 }
 
-// tear truncates the WAL by a few bytes, like a torn write.
-func tear(data string, rnd *rand.Rand) error {
+// truncateWAL truncates the WAL by a few bytes, like a torn write.
+func truncateWAL(data string, rnd *rand.Rand) error {
 	const most = 300
 	name, err := newestJournal(filepath.Join(data, "troupe"))
 	if err != nil {
@@ -107,8 +107,8 @@ func newestJournal(dir string) (name string, err error) {
 	return name, err
 }
 
-// flip flips one bit in a file of the log or of a checkpoint.
-func flip(data string, rnd *rand.Rand) error {
+// flipBit flips one bit in a file of the log or of a checkpoint.
+func flipBit(data string, rnd *rand.Rand) error {
 	var files []string
 	err := filepath.WalkDir(filepath.Join(data, "troupe"), func(path string, d fs.DirEntry, err error) error {
 		if ext := filepath.Ext(path); err == nil && d.Type().IsRegular() && (ext == ".log" || ext == ".ldb") {

@@ -15,42 +15,42 @@ type Fault string
 
 // The faults. Most of them last for a while and are then repaired.
 const (
-	KillLeader          Fault = "kill-leader"
-	KillFollower        Fault = "kill-follower"
-	KillAll             Fault = "kill-all"
-	StopLeader          Fault = "stop-leader"
-	PauseLeader         Fault = "pause-leader"
-	PauseFollower       Fault = "pause-follower"
-	PauseAll            Fault = "pause-all"
-	IsolateLeader       Fault = "isolate-leader"
-	IsolateFollower     Fault = "isolate-follower"
-	IsolateMinority     Fault = "isolate-minority"
-	IsolateMajority     Fault = "isolate-majority"
-	BridgePartition     Fault = "bridge"
-	DropLeaderInbound   Fault = "deaf-leader"
-	DropLeaderOutbound  Fault = "mute-leader"
-	FlappingPartition   Fault = "flapping"
-	PacketDelay         Fault = "delay"
-	DelayOneLink        Fault = "late-link"
-	PacketLoss          Fault = "loss"
-	WipeFollower        Fault = "wipe-follower"
-	TruncateFollowerWAL Fault = "tear-follower"
-	CorruptFollowerWAL  Fault = "flip-follower"
-	RestartStaleFirst   Fault = "older-first"
-	RestartNewestFirst  Fault = "newest-first"
-	RollingRestart      Fault = "rolling-restart"
-	DiskSlow            Fault = "disk-slow"
-	DiskFull            Fault = "disk-full"
-	DiskError           Fault = "disk-error"
-	LoseUnsynced        Fault = "lose-unsynced"
-	ClockForward        Fault = "clock-forward"
-	ClockBack           Fault = "clock-back"
-	PanicActor          Fault = "panic-actor"
-	DelayActor          Fault = "delay-actor"
-	DropMessages        Fault = "drop-messages"
-	DemoteFollower      Fault = "demote-follower"
-	RemoveFollower      Fault = "remove-follower"
-	RenewCertificates   Fault = "renew-certificates"
+	KillLeader              Fault = "kill-leader"
+	KillFollower            Fault = "kill-follower"
+	KillAll                 Fault = "kill-all"
+	StopLeader              Fault = "stop-leader"
+	PauseLeader             Fault = "pause-leader"
+	PauseFollower           Fault = "pause-follower"
+	PauseAll                Fault = "pause-all"
+	IsolateLeader           Fault = "isolate-leader"
+	IsolateFollower         Fault = "isolate-follower"
+	IsolateMinority         Fault = "isolate-minority"
+	IsolateMajority         Fault = "isolate-majority"
+	BridgePartition         Fault = "bridge"
+	DropLeaderInbound       Fault = "deaf-leader"
+	DropLeaderOutbound      Fault = "mute-leader"
+	FlappingPartition       Fault = "flapping"
+	PacketDelay             Fault = "delay"
+	DelayOneLink            Fault = "late-link"
+	PacketLoss              Fault = "loss"
+	WipeFollower            Fault = "wipe-follower"
+	TruncateFollowerWAL     Fault = "tear-follower"
+	CorruptFollowerWAL      Fault = "flip-follower"
+	RestartStaleServerFirst Fault = "older-first"
+	RestartStaleServerLast  Fault = "newest-first"
+	RollingRestart          Fault = "rolling-restart"
+	DiskSlow                Fault = "disk-slow"
+	DiskFull                Fault = "disk-full"
+	DiskError               Fault = "disk-error"
+	LoseUnsynced            Fault = "lose-unsynced"
+	ClockForward            Fault = "clock-forward"
+	ClockBack               Fault = "clock-back"
+	PanicActor              Fault = "panic-actor"
+	DelayActor              Fault = "delay-actor"
+	DropMessages            Fault = "drop-messages"
+	DemoteFollower          Fault = "demote-follower"
+	RemoveFollower          Fault = "remove-follower"
+	RenewCertificates       Fault = "renew-certificates"
 )
 
 // FaultInfo describes a fault that a chaos run can inject, and holds its implementation.
@@ -58,9 +58,9 @@ type FaultInfo struct {
 	Fault       Fault
 	Description string
 	needs       requirement
-	is          trait
-	// strike injects the fault, and registers the functions that repair it with the injector.
-	strike func(*injector) error
+	traits      trait
+	// inject injects the fault, and registers the functions that repair it with the injector.
+	inject func(*injector) error
 }
 
 // trait is a set of properties of a fault.
@@ -82,19 +82,19 @@ const (
 )
 
 // has reports whether a fault has a trait.
-func (f *FaultInfo) has(t trait) bool { return f.is&t != 0 }
+func (f *FaultInfo) has(t trait) bool { return f.traits&t != 0 }
 
 // requirement is a capability that the test ensemble must have for a fault to be injectable.
 type requirement int
 
 const (
-	nothing      requirement = iota
-	cuts                     // the fault needs links between servers that can be partitioned
-	network                  // the fault needs a private network that can drop and delay packets
-	knownFiles               // the fault needs Troupe's on-disk format
-	commands                 // the fault needs a binary built with fault injection: see servers.CheckFaultsBuild
-	certificates             // the fault needs servers that authenticate each other with certificates
-	oneList                  // the fault needs one reconfigurable membership that all servers share
+	nothing          requirement = iota
+	cuts                         // the fault needs links between servers that can be partitioned
+	network                      // the fault needs a private network that can drop and delay packets
+	troupeFiles                  // the fault needs Troupe's on-disk format
+	commands                     // the fault needs a binary built with fault injection: see servers.CheckFaultInjectionBuild
+	certificates                 // the fault needs servers that authenticate each other with certificates
+	sharedMembership             // the fault needs one reconfigurable membership that all servers share
 )
 
 // Faults lists every fault with its description, requirement, traits and implementation.
@@ -115,30 +115,30 @@ var Faults = []FaultInfo{
 	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", cuts, silent, cut(leader, out)},
 	{FlappingPartition, "a server is cut off and connected again, several times a second", cuts, 0, flap},
 	{PacketDelay, "all packets between servers are delayed by 10 to 100 ms", network, 0, degrade(everybody, slow)},
-	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", network, 0, lateLink},
+	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", network, 0, delayOneLink},
 	{PacketLoss, "5 to 30 % of all packets between servers are lost", network, 0, degrade(everybody, lossy)},
 	{WipeFollower, "SIGKILL for a follower; it is started again without its data", nothing, exclusive, wipe},
-	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again", knownFiles, exclusive, damage(tear)},
-	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", knownFiles, exclusive, damage(flip)},
-	{RestartStaleFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", nothing, exclusive, restartOrder(true)},
-	{RestartNewestFirst, "the same; the follower is started last", nothing, exclusive, restartOrder(false)},
+	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again", troupeFiles, exclusive, damage(truncateWAL)},
+	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", troupeFiles, exclusive, damage(flipBit)},
+	{RestartStaleServerFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", nothing, exclusive, restartOrder(true)},
+	{RestartStaleServerLast, "the same; the follower is started last", nothing, exclusive, restartOrder(false)},
 	{RollingRestart, "SIGTERM for one server after the other; each is started again before the next", nothing, exclusive, rollingRestart},
-	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", commands, 0, inject(someone, slowDisk, diskOK)},
-	{DiskFull, "a server's disk is full; the server is started again if it ends", commands, 0, inject(someone, always("disk full"), diskOK)},
-	{DiskError, "syncs of a server's disk fail; the server is started again when it has ended", commands, 0, inject(someone, always("disk error"), diskOK)},
+	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", commands, 0, inject(anyServer, slowDisk, diskOK)},
+	{DiskFull, "a server's disk is full; the server is started again if it ends", commands, 0, inject(anyServer, always("disk full"), diskOK)},
+	{DiskError, "syncs of a server's disk fail; the server is started again when it has ended", commands, 0, inject(anyServer, always("disk error"), diskOK)},
 	{LoseUnsynced, "some or all servers lose power, and all data that was not synced; they are started again", commands, exclusive, losePower},
-	{ClockForward, "the wall clock of a server jumps forward, by up to two days, and later back", commands, 0, inject(someone, jump("+"), clockOK)},
-	{ClockBack, "the wall clock of a server jumps back, and later forward", commands, 0, inject(someone, jump("-"), clockOK)},
-	{PanicActor, "an actor of a server panics", commands, 0, inject(someone, panics, "")},
-	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", commands, 0, inject(someone, delays, "")},
-	{DropMessages, "a server loses 1 to 20 frames from other servers", commands, 0, inject(someone, drops, "")},
-	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", oneList, exclusive, demote},
-	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again", oneList, exclusive | optIn, remove},
+	{ClockForward, "the wall clock of a server jumps forward, by up to two days, and later back", commands, 0, inject(anyServer, jump("+"), clockOK)},
+	{ClockBack, "the wall clock of a server jumps back, and later forward", commands, 0, inject(anyServer, jump("-"), clockOK)},
+	{PanicActor, "an actor of a server panics", commands, 0, inject(anyServer, panics, "")},
+	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", commands, 0, inject(anyServer, delays, "")},
+	{DropMessages, "a server loses 1 to 20 frames from other servers", commands, 0, inject(anyServer, dropFramesCommand, "")},
+	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", sharedMembership, exclusive, demote},
+	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again", sharedMembership, exclusive | optIn, remove},
 	{RenewCertificates, "all servers get certificates of a new authority while they run, and one is killed and started again (needs --tls)", certificates, optIn, rotateCA},
 }
 
-// everyFault returns the names of all faults.
-func everyFault() (all []Fault) {
+// allFaultNames returns the names of all faults.
+func allFaultNames() (all []Fault) {
 	for _, f := range Faults {
 		all = append(all, f.Fault)
 	}
@@ -160,9 +160,9 @@ type Network string
 
 // The kinds of network over which the servers of a run can be connected.
 const (
-	Loopback Network = "loopback" // direct connections on loopback, which cannot be partitioned
-	Proxies  Network = "proxies"  // connections through proxies on loopback, which can be partitioned
-	LAN      Network = "lan"      // a private network with a namespace per server; see package lan
+	LoopbackNetwork  Network = "loopback" // direct connections on loopback, which cannot be partitioned
+	ProxyNetwork     Network = "proxies"  // connections through proxies on loopback, which can be partitioned
+	NamespaceNetwork Network = "lan"      // a private network with a namespace per server; see package lan
 )
 
 // CheckInjectable returns an error that says why a fault cannot be injected into a target on this network, or nil.
@@ -171,17 +171,17 @@ func CheckInjectable(f Fault, target string, n Network) error {
 	switch {
 	case info == nil:
 		return fmt.Errorf("there is no fault %q; see --list", f)
-	case info.needs == oneList && (target != string(servers.Troupe) || n == Proxies):
+	case info.needs == sharedMembership && (target != string(servers.Troupe) || n == ProxyNetwork):
 		return fmt.Errorf("fault %s needs Troupe's servers, and a network in which a server has the same address for all others, which proxies do not provide", f)
-	case info.needs == knownFiles && target != string(servers.Troupe):
+	case info.needs == troupeFiles && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s can damage only the files of Troupe's servers", f)
 	case info.needs == commands && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s needs Troupe's servers, which take commands that inject it", f)
-	case info.needs == network && n != LAN:
+	case info.needs == network && n != NamespaceNetwork:
 		return fmt.Errorf("fault %s needs a network of the servers' own (--network lan), which can lose and delay packets", f)
-	case info.needs == cuts && n == Proxies && target != string(servers.Troupe):
+	case info.needs == cuts && n == ProxyNetwork && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s: Apache's servers do not form an ensemble again after proxies have held their connections back", f)
-	case info.needs == cuts && n == Loopback:
+	case info.needs == cuts && n == LoopbackNetwork:
 		return fmt.Errorf("fault %s needs a network that can be cut, which loopback cannot", f)
 	}
 	return nil
@@ -198,7 +198,7 @@ func (o *Options) CheckInjectable(f Fault) error {
 	case f.info().needs != commands:
 		return nil
 	}
-	if err := servers.CheckFaultsBuild(o.Binary); err != nil {
+	if err := servers.CheckFaultInjectionBuild(o.Binary); err != nil {
 		return fmt.Errorf("fault %s: %w", f, err)
 	}
 	return nil
@@ -229,8 +229,8 @@ func minority(s *injector) []int { return followers(s)[:(s.voters-1)/2] }
 
 func majority(s *injector) []int { return followers(s)[:s.voters/2+1] }
 
-// someone selects a random server, preferably one that no concurrent fault has hit.
-func someone(s *injector) []int {
+// anyServer selects a random server, preferably one that no concurrent fault has hit.
+func anyServer(s *injector) []int {
 	unhit := slices.DeleteFunc(everybody(s), func(i int) bool { return slices.Contains(s.hit, i) })
 	if len(unhit) == 0 {
 		unhit = everybody(s)

@@ -33,7 +33,7 @@ type injector struct {
 
 func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map[int]bool, seed uint64) (*injector, error) {
 	leader, err := e.Leader(ctx)
-	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Servers, ca: &o.ca, rnd: rand.New(rand.NewPCG(seed, 0))}, err
+	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, rnd: rand.New(rand.NewPCG(seed, 0))}, err
 }
 
 // between returns a random duration in a range.
@@ -85,9 +85,9 @@ func (s *injector) restart(which ...int) func() error {
 	}
 }
 
-// notEnded returns the given servers without those that a fault of this step has already killed. It marks the returned
+// claimRunning returns the given servers without those that a fault of this step has already killed. It marks the returned
 // servers as killed, so that each is restarted only once.
-func (s *injector) notEnded(some []int) (running []int) {
+func (s *injector) claimRunning(some []int) (running []int) {
 	for _, v := range some {
 		if !slices.Contains(s.ended, v) {
 			running = append(running, v)
@@ -108,7 +108,7 @@ func (s *injector) signal(which []int, sig syscall.Signal) (err error) {
 func end(w selector, sig syscall.Signal) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(w)
-		if running := s.notEnded(v); len(running) > 0 {
+		if running := s.claimRunning(v); len(running) > 0 {
 			s.starts = append(s.starts, s.restart(running...))
 		}
 		return s.signal(v, sig)
@@ -127,8 +127,8 @@ func pause(w selector) func(*injector) error {
 // healLater makes the repair heal all partitions.
 func (s *injector) healLater() { s.undo = append(s.undo, func() error { s.Heal(); return nil }) }
 
-// others calls f for each pair of one server from the given list and one server outside it.
-func (s *injector) others(some []int, f func(one, other int)) {
+// eachCrossPair calls f for each pair of one server from the given list and one server outside it.
+func (s *injector) eachCrossPair(some []int, f func(one, other int)) {
 	for _, one := range some {
 		for other := range s.Servers {
 			if !slices.Contains(some, other) {
@@ -141,12 +141,12 @@ func (s *injector) others(some []int, f func(one, other int)) {
 // cut partitions the given servers from all others. If ways[0] is true, their inbound traffic is dropped; if ways[1] is
 // true, their outbound traffic.
 func (s *injector) cut(some []int, ways [2]bool) {
-	s.others(some, func(one, other int) {
+	s.eachCrossPair(some, func(one, other int) {
 		if ways[0] {
-			s.Cut(other, one)
+			s.BlockTraffic(other, one)
 		}
 		if ways[1] {
-			s.Cut(one, other)
+			s.BlockTraffic(one, other)
 		}
 	})
 }
@@ -168,8 +168,8 @@ func bridge(s *injector) error {
 	half := (len(all) - 1) / 2
 	for _, one := range all[1 : 1+half] {
 		for _, other := range all[1+half:] {
-			s.Cut(one, other)
-			s.Cut(other, one)
+			s.BlockTraffic(one, other)
+			s.BlockTraffic(other, one)
 		}
 	}
 	return nil
@@ -203,18 +203,18 @@ func degrade(w selector, path func(*injector) lan.LinkQuality) func(*injector) e
 		p := path(s)
 		for _, from := range s.victims(w) {
 			for to := range s.Servers {
-				s.Degrade(from, to, p)
+				s.SetLinkQuality(from, to, p)
 			}
 		}
 		return nil
 	}
 }
 
-// lateLink is a fault that delays packets from the leader to one follower.
-func lateLink(s *injector) error {
+// delayOneLink is a fault that delays packets from the leader to one follower.
+func delayOneLink(s *injector) error {
 	s.healLater()
 	v := s.victims(follower)[0]
-	s.Degrade(s.leader, v, lan.LinkQuality{Delay: s.between(200*time.Millisecond, 2*time.Second)})
+	s.SetLinkQuality(s.leader, v, lan.LinkQuality{Delay: s.between(200*time.Millisecond, 2*time.Second)})
 	return nil
 }
 

@@ -20,16 +20,16 @@ import (
 
 // Report holds the results of a chaos run.
 type Report struct {
-	Target          string             `json:"target"`
-	Servers         int                `json:"servers"`
-	Seed            uint64             `json:"seed"`
-	Duration        time.Duration      `json:"lasted"` // length of the run, in nanoseconds
-	Operations      map[string]int     `json:"operations"`
-	Rows            []FaultStats       `json:"rows"`
-	Events          []FaultEvent       `json:"events"`
-	Leaders         []checks.LeaderAt  `json:"-"` // which server led when; drawn in the HTML timeline
-	ResourceSamples []ResourceSample   `json:"usage"`
-	Violations      []checks.Violation `json:"violations"`
+	Target             string                     `json:"target"`
+	Servers            int                        `json:"servers"`
+	Seed               uint64                     `json:"seed"`
+	Duration           time.Duration              `json:"lasted"` // length of the run, in nanoseconds
+	OpCounts           map[string]int             `json:"operations"`
+	StatsByFault       []FaultStats               `json:"rows"`
+	FaultEvents        []FaultEvent               `json:"events"`
+	LeaderObservations []checks.LeaderObservation `json:"-"` // which server led when; drawn in the HTML timeline
+	ResourceSamples    []ResourceSample           `json:"usage"`
+	Violations         []checks.Violation         `json:"violations"`
 
 	ops   []history.Op
 	ended bool // all servers served at the end, so that their trees could be read
@@ -50,28 +50,28 @@ type FaultStats struct {
 
 // newReport runs all checks on the run record, and summarizes the fault events by kind of fault.
 func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
-	r := &Report{Leaders: e.Leaders, ResourceSamples: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
-		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.Trees != nil}
+	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers, Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
+		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.FinalTrees != nil}
 	for i := range e.Ops {
-		r.Operations[string(e.Ops[i].Outcome)]++
+		r.OpCounts[string(e.Ops[i].Outcome)]++
 		r.Duration = max(r.Duration, e.Ops[i].End)
 	}
 	for _, f := range Faults {
-		r.row(f.Fault, func(e FaultEvent) bool { return e.Fault == f.Fault && e.SecondFault == "" })
+		r.addRow(f.Fault, func(e FaultEvent) bool { return e.Fault == f.Fault && e.ConcurrentFault == "" })
 	}
-	r.row(twoAtOnce, func(e FaultEvent) bool { return e.SecondFault != "" })
+	r.addRow(concurrentFaultsRow, func(e FaultEvent) bool { return e.ConcurrentFault != "" })
 	return r
 }
 
-// twoAtOnce names the report row that combines all steps with two simultaneous faults.
-const twoAtOnce Fault = "two at once"
+// concurrentFaultsRow names the report row that combines all steps with two simultaneous faults.
+const concurrentFaultsRow Fault = "two at once"
 
-// row adds a row of statistics over the fault events that satisfy the predicate. It adds no row if there are none.
-func (r *Report) row(name Fault, belongs func(FaultEvent) bool) {
+// addRow adds a row of statistics over the fault events that satisfy the predicate. It adds no row if there are none.
+func (r *Report) addRow(name Fault, belongs func(FaultEvent) bool) {
 	var gaps, backs []float64
-	for _, e := range r.Events {
+	for _, e := range r.FaultEvents {
 		if belongs(e) {
-			gaps = append(gaps, report.Millis(e.gap(r.ops)))
+			gaps = append(gaps, report.Millis(e.writeOutage(r.ops)))
 			backs = append(backs, report.Millis(e.RecoveredAt-e.RepairedAt))
 		}
 	}
@@ -81,29 +81,29 @@ func (r *Report) row(name Fault, belongs func(FaultEvent) bool) {
 	row := FaultStats{Fault: name, Count: len(gaps)}
 	row.MedianOutage, row.MaxOutage = report.Percentile(gaps, 50), slices.Max(gaps)
 	row.MedianRecovery, row.MaxRecovery = report.Percentile(backs, 50), slices.Max(backs)
-	r.Rows = append(r.Rows, row)
+	r.StatsByFault = append(r.StatsByFault, row)
 }
 
-// gap returns the longest write outage that the fault caused: see FaultStats.MedianOutage.
-func (e *FaultEvent) gap(ops []history.Op) time.Duration {
+// writeOutage returns the longest write outage that the fault caused: see FaultStats.MedianOutage.
+func (e *FaultEvent) writeOutage(ops []history.Op) time.Duration {
 	if !e.Fault.info().has(total) {
-		return gap(ops, e.InjectedAt, e.RecoveredAt)
+		return longestWriteGap(ops, e.InjectedAt, e.RecoveredAt)
 	}
-	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Done}}, ops[at(ops, e.RepairedAt):at(ops, e.RecoveredAt+time.Minute)])
-	return gap(after, e.RepairedAt, e.RecoveredAt)
+	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Succeeded}}, ops[firstEndedAt(ops, e.RepairedAt):firstEndedAt(ops, e.RecoveredAt+time.Minute)])
+	return longestWriteGap(after, e.RepairedAt, e.RecoveredAt)
 }
 
-// at is the index of the first operation that ended at t or later.
-func at(ops []history.Op, t time.Duration) int {
+// firstEndedAt is the index of the first operation that ended at t or later.
+func firstEndedAt(ops []history.Op, t time.Duration) int {
 	i, _ := slices.BinarySearchFunc(ops, t, func(o history.Op, t time.Duration) int { return cmp.Compare(o.End, t) })
 	return i
 }
 
-// gap returns the longest interval between two successive acknowledged writes that overlaps the period [from, to]. If
+// longestWriteGap returns the longest interval between two successive acknowledged writes that overlaps the period [from, to]. If
 // no write succeeded after that period, the time from the last write to the period's end counts as well. The operations
 // must be sorted by end time.
-func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
-	first, last := at(ops, from), time.Duration(-1)
+func longestWriteGap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
+	first, last := firstEndedAt(ops, from), time.Duration(-1)
 	for i := first - 1; i >= 0 && last < 0; i-- {
 		if ops[i].Succeeded() {
 			last = ops[i].End
@@ -131,17 +131,17 @@ func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
 func (r *Report) Write(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(t, "\n%s, %d servers, seed %d: %.0f s, %d faults, %d operations done, %d unknown, %d not done\n\n", r.Target, r.Servers,
-		r.Seed, r.Duration.Seconds(), len(r.Events), r.Operations[string(history.Done)]+r.Operations[string(history.Refused)],
-		r.Operations[string(history.Unknown)], r.Operations[string(history.NotApplied)])
+		r.Seed, r.Duration.Seconds(), len(r.FaultEvents), r.OpCounts[string(history.Succeeded)]+r.OpCounts[string(history.Refused)],
+		r.OpCounts[string(history.Unknown)], r.OpCounts[string(history.NotApplied)])
 	fmt.Fprintln(t, "fault\ttimes\tno write for, ms\tworst\tall serve again, ms\tworst\t")
-	for _, row := range r.Rows {
+	for _, row := range r.StatsByFault {
 		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.0f\t%.0f\t%.0f\t\n", row.Fault, row.Count, row.MedianOutage, row.MaxOutage, row.MedianRecovery, row.MaxRecovery)
 	}
 	fmt.Fprintln(t)
 	for _, c := range checks.AllChecks {
 		n := 0
 		for _, v := range r.Violations {
-			if v.Check == c.Name {
+			if v.CheckName == c.Name {
 				n++
 			}
 		}
@@ -156,7 +156,7 @@ func (r *Report) Write(w io.Writer) error {
 			_, err := fmt.Fprintf(w, "and %d more\n", len(r.Violations)-shown)
 			return err
 		}
-		if _, err := fmt.Fprintf(w, "%s: %s\n", v.Check, v.Description); err != nil {
+		if _, err := fmt.Fprintf(w, "%s: %s\n", v.CheckName, v.Description); err != nil {
 			return err
 		}
 	}
@@ -182,7 +182,7 @@ func (r *Report) Save(dir string) error {
 		save(filepath.Join(dir, "report.txt"), r.Write),
 		save(filepath.Join(dir, "report.html"), r.WriteHTML),
 		os.MkdirAll(filepath.Join(dir, "jepsen", "registers"), 0o755))
-	for name, write := range checks.JepsenFiles(r.ops) {
+	for name, write := range checks.JepsenHistoryWriters(r.ops) {
 		err = errors.Join(err, save(filepath.Join(dir, "jepsen", name), write))
 	}
 	for i, v := range r.Violations {

@@ -39,7 +39,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		newTimeline(r).draw(),
 		g.El("p", g.Text("The coloured bars last from the beginning of a fault until all servers served again.")),
 		g.El("pre", g.Text(summary.String())),
-		g.If(len(r.Events) > 0, g.El("table", headings("at", "fault", "servers"), g.Map(r.Events, eventRow))),
+		g.If(len(r.FaultEvents) > 0, g.El("table", headings("at", "fault", "servers"), g.Map(r.FaultEvents, eventRow))),
 	).Render(w)
 }
 
@@ -49,8 +49,8 @@ func headings(names ...string) g.Node {
 
 func eventRow(e FaultEvent) g.Node {
 	fault := string(e.Fault)
-	if e.SecondFault != "" {
-		fault += " and " + string(e.SecondFault)
+	if e.ConcurrentFault != "" {
+		fault += " and " + string(e.ConcurrentFault)
 	}
 	return g.El("tr",
 		g.El("td", g.Textf("%.1f s", e.InjectedAt.Seconds())),

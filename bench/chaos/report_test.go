@@ -27,13 +27,13 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	seen, together := make(map[Fault]bool), 0
 	for _, s := range a {
 		seen[s.Fault] = true
-		if s.SecondFault != "" {
+		if s.ConcurrentFault != "" {
 			together++
-			if s.SecondFault == s.Fault || s.SecondFault.info().has(exclusive) || s.Fault.info().has(exclusive) {
+			if s.ConcurrentFault == s.Fault || s.ConcurrentFault.info().has(exclusive) || s.Fault.info().has(exclusive) {
 				t.Errorf("step %+v combines faults that must not overlap", s)
 			}
 		}
-		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < shortest || s.Duration > longestPause || s.Duration > longest && !s.Fault.info().has(pauses|silent) {
+		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < shortest || s.Duration > maxPause || s.Duration > longest && !s.Fault.info().has(pauses|silent) {
 			t.Errorf("step %+v, want its durations within the bounds", s)
 		}
 	}
@@ -56,21 +56,21 @@ func TestPlan_SeedYieldsSameFaultsAsEarlierReleases(t *testing.T) {
 
 func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 	ops := []history.Op{
-		{Kind: history.Write, End: 100, Outcome: history.Done},
-		{Kind: history.Read, End: 150, Outcome: history.Done},
+		{Kind: history.Write, End: 100, Outcome: history.Succeeded},
+		{Kind: history.Read, End: 150, Outcome: history.Succeeded},
 		{Kind: history.Write, End: 180, Outcome: history.Unknown},
-		{Kind: history.Create, End: 300, Outcome: history.Done}, // acknowledged 200 ns after the previous write
+		{Kind: history.Create, End: 300, Outcome: history.Succeeded}, // acknowledged 200 ns after the previous write
 		{Kind: history.CompareAndSet, End: 350, Outcome: history.Refused},
-		{Kind: history.Write, End: 700, Outcome: history.Done}, // ends a gap of 400 ns that began within the queried period
-		{Kind: history.Write, End: 2000, Outcome: history.Done},
+		{Kind: history.Write, End: 700, Outcome: history.Succeeded}, // ends a gap of 400 ns that began within the queried period
+		{Kind: history.Write, End: 2000, Outcome: history.Succeeded},
 	}
-	if got := gap(ops, 200, 500); got != 400 {
+	if got := longestWriteGap(ops, 200, 500); got != 400 {
 		t.Errorf("gap = %d, want 400", got)
 	}
-	if got := gap(ops, 150, 250); got != 200 {
+	if got := longestWriteGap(ops, 150, 250); got != 200 {
 		t.Errorf("gap = %d, want 200", got)
 	}
-	if got := gap(ops[:3], 200, 500); got != 400 {
+	if got := longestWriteGap(ops[:3], 200, 500); got != 400 {
 		t.Errorf("%v, want 400: no write succeeded after the fault", got)
 	}
 }
@@ -79,12 +79,12 @@ func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 // from the end of the fault.
 func TestOutage_CountsFromFaultEndIfAllServersWereDown(t *testing.T) {
 	ops := []history.Op{
-		{Kind: history.Write, End: 100, Outcome: history.Done},
-		{Kind: history.Write, End: 900, Outcome: history.Done},
-		{Kind: history.Write, End: 910, Outcome: history.Done},
+		{Kind: history.Write, End: 100, Outcome: history.Succeeded},
+		{Kind: history.Write, End: 900, Outcome: history.Succeeded},
+		{Kind: history.Write, End: 910, Outcome: history.Succeeded},
 	}
 	for fault, want := range map[Fault]time.Duration{KillLeader: 800, KillAll: 200, PauseAll: 200} {
-		if got := (&FaultEvent{Fault: fault, InjectedAt: 101, RepairedAt: 700, RecoveredAt: 950}).gap(ops); got != want {
+		if got := (&FaultEvent{Fault: fault, InjectedAt: 101, RepairedAt: 700, RecoveredAt: 950}).writeOutage(ops); got != want {
 			t.Errorf("%s: gap = %v, want %v", fault, got, want)
 		}
 	}
@@ -95,14 +95,14 @@ func TestOutage_CountsFromFaultEndIfAllServersWereDown(t *testing.T) {
 func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	const last = 56 * time.Second
 	ops := []history.Op{
-		{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Start: 1, End: 2, Outcome: history.Done, Version: 1, Zxid: 1},
-		{Session: 2, Kind: history.Read, Path: "/r", Start: 30, End: last, Outcome: history.Done, Result: "y", Version: 1, Zxid: 1},
+		{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Start: 1, End: 2, Outcome: history.Succeeded, Version: 1, Zxid: 1},
+		{Session: 2, Kind: history.Read, Path: "/r", Start: 30, End: last, Outcome: history.Succeeded, Result: "y", Version: 1, Zxid: 1},
 	}
 	o := Defaults()
 	events := []FaultEvent{{Fault: KillLeader, AffectedServers: []int{2}, InjectedAt: 3, RepairedAt: 20, RecoveredAt: 25}}
-	leaders := []checks.LeaderAt{{At: 0, Leader: 2}, {At: 4}, {At: 6, Leader: 3}, {At: 8, Leader: 3}}
-	r := newReport(&o, events, nil, &checks.RunRecord{Ops: ops, Leaders: leaders})
-	if r.Duration != last || len(r.Rows) != 1 || r.Rows[0].Count != 1 || len(r.Violations) != 1 {
+	leaders := []checks.LeaderObservation{{At: 0, LeaderID: 2}, {At: 4}, {At: 6, LeaderID: 3}, {At: 8, LeaderID: 3}}
+	r := newReport(&o, events, nil, &checks.RunRecord{Ops: ops, LeaderObservations: leaders})
+	if r.Duration != last || len(r.StatsByFault) != 1 || r.StatsByFault[0].Count != 1 || len(r.Violations) != 1 {
 		t.Errorf("report = %+v, want one row and one violation", r)
 	}
 	want := []span{{0, 4, 2}, {4, 6, 0}, {6, last, 3}}
@@ -131,9 +131,9 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 // run's longest outage and recovery time.
 func TestComparison_ShowsMedianAndMaxOutageAcrossRuns(t *testing.T) {
 	run := func(target string, gap float64) *Report {
-		return &Report{Target: target, Rows: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
+		return &Report{Target: target, StatsByFault: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
 	}
-	c := Comparison{[]*Report{run("troupe", 30), run("apache", 500), run("troupe", 10), run("apache", 700), run("troupe", 20)}}
+	c := RunComparison{[]*Report{run("troupe", 30), run("apache", 500), run("troupe", 10), run("apache", 700), run("troupe", 20)}}
 	var text strings.Builder
 	if err := c.Write(&text); err != nil {
 		t.Fatal(err)
@@ -153,11 +153,11 @@ func TestComparison_ShowsMedianAndMaxOutageAcrossRuns(t *testing.T) {
 func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	for name, spoil := range map[string]func(*Options){
 		"target":        func(o *Options) { o.Target = "etcd" },
-		"servers":       func(o *Options) { o.Servers = 2 },
+		"servers":       func(o *Options) { o.Voters = 2 },
 		"fault":         func(o *Options) { o.Faults = []Fault{"rain"} },
 		"no fault":      func(o *Options) { o.Faults = nil },
 		"not on apache": func(o *Options) { o.Target, o.Faults = "apache", []Fault{CorruptFollowerWAL} },
-		"not there":     func(o *Options) { o.Network, o.Faults = Proxies, []Fault{PacketLoss} },
+		"not there":     func(o *Options) { o.Network, o.Faults = ProxyNetwork, []Fault{PacketLoss} },
 		"time":          func(o *Options) { o.Duration = 0 },
 	} {
 		o := Defaults()
@@ -173,10 +173,10 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 // TestInjector_RestartsKilledServerOnce: a server that two concurrent faults have killed is restarted only once.
 func TestInjector_RestartsKilledServerOnce(t *testing.T) {
 	s := &injector{}
-	if got := s.notEnded([]int{1, 2}); !slices.Equal(got, []int{1, 2}) {
+	if got := s.claimRunning([]int{1, 2}); !slices.Equal(got, []int{1, 2}) {
 		t.Errorf("got %v, want [1 2]", got)
 	}
-	if got := s.notEnded([]int{2, 0}); !slices.Equal(got, []int{0}) {
+	if got := s.claimRunning([]int{2, 0}); !slices.Equal(got, []int{0}) {
 		t.Errorf("got %v, want [0]", got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 
 // ResourceSample records the servers' resource usage at a moment between two faults.
 type ResourceSample struct {
-	At      time.Duration   `json:"at"` // nanoseconds from the start of the run
-	Servers []servers.Usage `json:"servers"`
+	At          time.Duration           `json:"at"` // nanoseconds from the start of the run
+	ServerUsage []servers.ResourceUsage `json:"servers"`
 }
 
 // usage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
@@ -24,9 +24,9 @@ type ResourceSample struct {
 func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
 	defer cancel()
-	u.At, u.Servers = at, make([]servers.Usage, len(e.Servers))
+	u.At, u.ServerUsage = at, make([]servers.ResourceUsage, len(e.Servers))
 	for i, s := range e.Servers {
-		for u.Servers[i], err = s.Usage(ctx); err != nil; u.Servers[i], err = s.Usage(ctx) {
+		for u.ServerUsage[i], err = s.ResourceUsage(ctx); err != nil; u.ServerUsage[i], err = s.ResourceUsage(ctx) {
 			if late := servers.Sleep(ctx, pollInterval); late != nil {
 				return u, fmt.Errorf("server.%d: %w", i+1, err)
 			}
@@ -38,14 +38,14 @@ func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration)
 // resource is a server metric, such as memory or open files, that the report tracks to reveal leaks.
 type resource struct {
 	name string
-	of   func(servers.Usage) float64
+	of   func(servers.ResourceUsage) float64
 }
 
 var resources = []resource{
-	{"memory, MiB", func(u servers.Usage) float64 { return float64(u.MemoryBytes) / (1 << 20) }},
-	{"open files", func(u servers.Usage) float64 { return float64(u.OpenFiles) }},
-	{"goroutines or threads", func(u servers.Usage) float64 { return float64(u.Threads) }},
-	{"disk, MiB", func(u servers.Usage) float64 { return float64(u.DiskBytes) / (1 << 20) }},
+	{"memory, MiB", func(u servers.ResourceUsage) float64 { return float64(u.MemoryBytes) / (1 << 20) }},
+	{"open files", func(u servers.ResourceUsage) float64 { return float64(u.OpenFiles) }},
+	{"goroutines or threads", func(u servers.ResourceUsage) float64 { return float64(u.Threads) }},
+	{"disk, MiB", func(u servers.ResourceUsage) float64 { return float64(u.DiskBytes) / (1 << 20) }},
 }
 
 // draw returns the chart of one resource's usage over time, with a line for each server.
@@ -53,12 +53,12 @@ func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) ch
 	highest := 1.0
 	lines := make([]strings.Builder, r.Servers)
 	for _, u := range r.ResourceSamples {
-		for _, s := range u.Servers {
+		for _, s := range u.ServerUsage {
 			highest = max(highest, w.of(s))
 		}
 	}
 	for _, u := range r.ResourceSamples {
-		for i, s := range u.Servers {
+		for i, s := range u.ServerUsage {
 			fmt.Fprintf(&lines[i], "%.1f,%.1f ", x(u.At), top+chartHigh*(1-w.of(s)/highest))
 		}
 	}
@@ -69,20 +69,20 @@ func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) ch
 	return c
 }
 
-// sixth is the number of equal parts into which a run is divided to look for leaks: the report compares resource usage
+// leakCheckParts is the number of equal parts into which a run is divided to look for leaks: the report compares resource usage
 // in the first and the last part.
-const sixth = 6
+const leakCheckParts = 6
 
 // writeUsage writes the median resource usage in the first and in the last sixth of the run, so that leaks show.
 func (r *Report) writeUsage(w io.Writer) error {
-	n := len(r.ResourceSamples) / sixth
+	n := len(r.ResourceSamples) / leakCheckParts
 	if n == 0 {
 		return nil
 	}
-	median := func(some []ResourceSample, of func(servers.Usage) float64) float64 {
+	median := func(some []ResourceSample, of func(servers.ResourceUsage) float64) float64 {
 		var all []float64
 		for _, u := range some {
-			for _, s := range u.Servers {
+			for _, s := range u.ServerUsage {
 				all = append(all, of(s))
 			}
 		}
@@ -93,8 +93,8 @@ func (r *Report) writeUsage(w io.Writer) error {
 	for _, x := range resources {
 		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSamples[:n], x.of), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.of))
 	}
-	first := r.latency(func(at time.Duration) bool { return at < r.Duration/sixth })
-	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/sixth })
+	first := r.latency(func(at time.Duration) bool { return at < r.Duration/leakCheckParts })
+	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/leakCheckParts })
 	fmt.Fprintf(&b, " half of the operations within ms %.2f, %.2f; 99 %% %.1f, %.1f\n", first[0], last[0], first[1], last[1])
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -105,7 +105,7 @@ func (r *Report) writeUsage(w io.Writer) error {
 func (r *Report) latency(when func(ended time.Duration) bool) [2]float64 {
 	var all []float64
 	for i := range r.ops {
-		if o := &r.ops[i]; o.Outcome == history.Done && when(o.End) {
+		if o := &r.ops[i]; o.Outcome == history.Succeeded && when(o.End) {
 			all = append(all, report.Millis(o.End-o.Start))
 		}
 	}

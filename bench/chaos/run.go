@@ -21,7 +21,7 @@ import (
 // Options configure a chaos run.
 type Options struct {
 	Target    string // troupe or apache
-	Servers   int    // number of voters
+	Voters    int    // number of voters
 	Observers int
 	TLS       bool // servers authenticate each other with certificates
 	// LinearizableReads sets linearizableReads=true on the servers, and checks reads that no sync precedes.
@@ -35,7 +35,7 @@ type Options struct {
 	Sessions          int
 	OpInterval        time.Duration // the shortest time between two operations of a session, so that fast and slow systems get the same load
 	RecoveryTimeout   time.Duration // how long all servers may take to serve again after a fault
-	Config            []string      // extra lines for every server's zoo.cfg
+	ExtraConfig       []string      // extra lines for every server's zoo.cfg
 	JVMHeap           string        // -Xmx of the JVM
 	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
@@ -44,8 +44,8 @@ type Options struct {
 
 // Defaults returns the default options of "troupe chaos".
 func Defaults() Options {
-	o := Options{Target: string(servers.Troupe), Servers: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
-		Network: LAN, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard}
+	o := Options{Target: string(servers.Troupe), Voters: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
+		Network: NamespaceNetwork, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard}
 	for _, f := range Faults {
 		if !f.has(optIn) {
 			o.Faults = append(o.Faults, f.Fault)
@@ -60,7 +60,7 @@ func (o *Options) check() error {
 	if o.Target != string(servers.Troupe) && o.Target != string(servers.Apache) {
 		wrong = append(wrong, fmt.Errorf("target %q: want troupe or apache", o.Target))
 	}
-	wrong.CheckRange("servers", o.Servers, 3, 9)
+	wrong.CheckRange("servers", o.Voters, 3, 9)
 	wrong.CheckRange("observers", o.Observers, 0, 9)
 	if o.TLS && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe's servers can have certificates here"))
@@ -85,7 +85,7 @@ func (o *Options) check() error {
 // FaultEvent is an injected fault. Times are in nanoseconds from the start of the run.
 type FaultEvent struct {
 	Fault           Fault         `json:"fault"`
-	SecondFault     Fault         `json:"with,omitempty"` // a second fault at the same time
+	ConcurrentFault Fault         `json:"with,omitempty"` // a second fault at the same time
 	AffectedServers []int         `json:"hit"`            // ids of the affected servers, starting at 1
 	InjectedAt      time.Duration `json:"begun"`
 	RepairedAt      time.Duration `json:"ended"`  // when the repair began
@@ -105,7 +105,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		}
 	}
 	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
-		Servers: o.Servers, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.Config...), JVMHeap: o.JVMHeap}}
+		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...), JVMHeap: o.JVMHeap}}
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
 		spec.Binary = o.Binary
@@ -116,9 +116,9 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	if o.TLS {
 		spec.PerServerConfig = func(i int) []string { return tlsLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
 	}
-	spec.Partitionable = o.Network != Loopback
-	if o.Network == LAN {
-		if spec.LAN, err = lan.New(o.Servers+o.Observers, o.Seed); err != nil {
+	spec.Partitionable = o.Network != LoopbackNetwork
+	if o.Network == NamespaceNetwork {
+		if spec.LAN, err = lan.New(o.Voters+o.Observers, o.Seed); err != nil {
 			return nil, err
 		}
 	}
@@ -128,11 +128,11 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	defer func() { err = errors.Join(err, e.Kill()) }()
 	if o.TLS {
-		if o.ca, err = certify(e); err != nil {
+		if o.ca, err = issueInitialCerts(e); err != nil {
 			return nil, err
 		}
 	}
-	if err := report.Progressf(o.Progress, "%s: starting %d servers, seed %d", o.Target, o.Servers, o.Seed); err != nil {
+	if err := report.Progressf(o.Progress, "%s: starting %d servers, seed %d", o.Target, o.Voters, o.Seed); err != nil {
 		return nil, err
 	}
 	if err := e.Start(ctx); err != nil {
@@ -147,11 +147,11 @@ const cooldown = 2 * time.Second
 // test executes the fault plan while the workload runs, and checks the recorded history.
 func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
-	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, CheckExpiry: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
+	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, UseTTLAndContainers: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
 	if err != nil {
 		return nil, err
 	}
-	l := &leaderLog{began: c.StartTime, addrs: addrs}
+	l := &leaderPoller{began: c.StartTime, addrs: addrs}
 	watching, endWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() { l.watch(watching) })
@@ -162,21 +162,21 @@ func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("broken off: %w", context.Cause(ctx))
 	}
-	evidence := &checks.RunRecord{Ops: ops, Leaders: l.all(), RecoveryErr: errors.Join(stuck, failed)}
+	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: l.all(), RecoveryErr: errors.Join(stuck, failed)}
 	for _, event := range events {
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: event.InjectedAt, End: event.RecoveredAt})
 	}
 	if evidence.RecoveryErr == nil {
 		evidence.RecoveryErr = collectTrees(ctx, evidence, addrs)
 	}
-	if evidence.LoggedBugs, err = readLogs(e); err != nil {
+	if evidence.PanicsAndRaces, err = readLogs(e); err != nil {
 		return nil, err
 	}
 	return newReport(o, events, usage, evidence), nil
 }
 
 // steps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
-func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderLog) (events []FaultEvent, all []ResourceSample, err error) {
+func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderPoller) (events []FaultEvent, all []ResourceSample, err error) {
 	damaged := make(map[int]bool)
 	for _, s := range plan(o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
@@ -189,16 +189,16 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 		all = append(all, u)
 		event, err := o.step(ctx, e, c, damaged, s)
 		if err != nil {
-			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.SecondFault), event.InjectedAt.Seconds(), err)
+			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.ConcurrentFault), event.InjectedAt.Seconds(), err)
 		}
 		events = append(events, event)
 		leader := 0
 		if leaders := l.all(); len(leaders) > 0 {
-			leader = leaders[len(leaders)-1].Leader
+			leader = leaders[len(leaders)-1].LeaderID
 		}
 		ops, done := c.History.Since(event.InjectedAt)
 		if err := report.Progressf(o.Progress, "%7.1f s  %-16s server %v, for %.1f s: no write for %.0f ms, all served %.0f ms after its end; server %d leads; %d operations",
-			event.InjectedAt.Seconds(), name(s.Fault, s.SecondFault), event.AffectedServers, (event.RepairedAt - event.InjectedAt).Seconds(), report.Millis(event.gap(ops)),
+			event.InjectedAt.Seconds(), name(s.Fault, s.ConcurrentFault), event.AffectedServers, (event.RepairedAt - event.InjectedAt).Seconds(), report.Millis(event.writeOutage(ops)),
 			report.Millis(event.RecoveredAt-event.RepairedAt), leader, done); err != nil {
 			return events, all, err
 		}
@@ -207,14 +207,14 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 }
 
 // step injects one step of the fault plan, repairs it, and waits until all servers serve.
-func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s Step) (event FaultEvent, err error) {
+func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
 	in, err := o.newInjector(ctx, e, damaged, s.Seed)
 	if err != nil {
 		return event, err
 	}
-	event = FaultEvent{Fault: s.Fault, SecondFault: s.SecondFault, InjectedAt: time.Since(c.StartTime)}
+	event = FaultEvent{Fault: s.Fault, ConcurrentFault: s.ConcurrentFault, InjectedAt: time.Since(c.StartTime)}
 	if err := in.run(s); err != nil {
 		return event, err
 	}
@@ -230,14 +230,14 @@ func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workloa
 }
 
 // run injects the faults of a step, and waits until the step's duration has passed. It does not repair them.
-func (s *injector) run(step Step) error {
-	if err := step.Fault.info().strike(s); err != nil || step.SecondFault == "" {
+func (s *injector) run(step FaultStep) error {
+	if err := step.Fault.info().inject(s); err != nil || step.ConcurrentFault == "" {
 		return errors.Join(err, servers.Sleep(s.ctx, step.Duration))
 	}
 	if err := servers.Sleep(s.ctx, step.Duration/3); err != nil {
 		return err
 	}
-	if err := step.SecondFault.info().strike(s); err != nil {
+	if err := step.ConcurrentFault.info().inject(s); err != nil {
 		return err
 	}
 	return servers.Sleep(s.ctx, step.Duration-step.Duration/3)

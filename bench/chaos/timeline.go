@@ -57,7 +57,7 @@ func newTimeline(r *Report) *timeline {
 	n := int(r.Duration/slot) + 1
 	done, slow := make([]float64, n), make([][]float64, n)
 	for i := range r.ops {
-		if o := &r.ops[i]; o.Outcome == history.Done {
+		if o := &r.ops[i]; o.Outcome == history.Succeeded {
 			at := int(o.End / slot)
 			done[at] += float64(time.Second) / float64(slot)
 			slow[at] = append(slow[at], report.Millis(o.End-o.Start))
@@ -79,7 +79,7 @@ func newTimeline(r *Report) *timeline {
 			top += chartHigh + 30
 		}
 	}
-	for _, s := range spans(r.Leaders, r.Duration) {
+	for _, s := range spans(r.LeaderObservations, r.Duration) {
 		if s.leader > 0 {
 			t.Leaders = append(t.Leaders, bar{x(s.from), top + float64(s.leader-1)*(laneHigh+4), max(x(s.to)-x(s.from), 1), laneHigh, "",
 				fmt.Sprintf("server %d leads from %.1f s to %.1f s", s.leader, s.from.Seconds(), s.to.Seconds()), ""})
@@ -89,9 +89,9 @@ func newTimeline(r *Report) *timeline {
 		t.Lanes = append(t.Lanes, chart{Title: fmt.Sprintf("leads: %d", i+1), Top: top + float64(i)*(laneHigh+4)})
 	}
 	t.Height = top + float64(r.Servers)*(laneHigh+4) + 30
-	for _, e := range r.Events {
-		t.Faults = append(t.Faults, bar{x(e.InjectedAt), 20, max(x(e.RecoveredAt)-x(e.InjectedAt), 1), t.Height - 40, name(e.Fault, e.SecondFault),
-			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.SecondFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
+	for _, e := range r.FaultEvents {
+		t.Faults = append(t.Faults, bar{x(e.InjectedAt), 20, max(x(e.RecoveredAt)-x(e.InjectedAt), 1), t.Height - 40, name(e.Fault, e.ConcurrentFault),
+			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.ConcurrentFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
 			fmt.Sprintf("hsl(%d 70%% 60%%)", slices.IndexFunc(Faults, func(f FaultInfo) bool { return f.Fault == e.Fault })*360/len(Faults))})
 	}
 	for s := time.Duration(0); s <= r.Duration; s += max((r.Duration / 12).Round(5*time.Second), time.Second) {
@@ -117,14 +117,14 @@ type span struct {
 }
 
 // spans merges successive observations of the same leader into time spans. The last span lasts until end.
-func spans(leaders []checks.LeaderAt, end time.Duration) (all []span) {
+func spans(leaders []checks.LeaderObservation, end time.Duration) (all []span) {
 	for _, s := range leaders {
-		if n := len(all); n > 0 && all[n-1].leader == s.Leader {
+		if n := len(all); n > 0 && all[n-1].leader == s.LeaderID {
 			continue
 		} else if n > 0 {
 			all[n-1].to = s.At
 		}
-		all = append(all, span{s.At, end, s.Leader})
+		all = append(all, span{s.At, end, s.LeaderID})
 	}
 	return all
 }

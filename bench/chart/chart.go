@@ -24,19 +24,19 @@ type Chart struct {
 // XTick is a labelled value on the X axis.
 type XTick struct {
 	Value float64
-	Name  string
+	Label string
 }
 
 // Line is a curve with its name in the legend.
 type Line struct {
-	Name      string
-	Color     color.Color
-	LineStyle LineStyle
-	Points    []Point
+	Name   string
+	Color  color.Color
+	Style  LineStyle
+	Points []Point
 }
 
 // Point is a data point. Its error bar spans the lowest and the highest run; both ends are 0 if it has no error bar.
-type Point struct{ X, Y, Low, High float64 }
+type Point struct{ X, Y, ErrorLow, ErrorHigh float64 }
 
 // LineStyle says whether a line is solid, dashed or dotted.
 type LineStyle int
@@ -91,18 +91,18 @@ func (c *Chart) plot() (*plot.Plot, plot.Legend, error) {
 
 // add adds the line to the plot and to the legend.
 func (l *Line) add(p *plot.Plot, legend *plot.Legend) error {
-	line, marks, err := plotter.NewLinePoints(spots(l.Points))
+	line, marks, err := plotter.NewLinePoints(plotPoints(l.Points))
 	if err != nil {
 		return err
 	}
-	bars, err := plotter.NewYErrorBars(spots(l.Points))
+	bars, err := plotter.NewYErrorBars(plotPoints(l.Points))
 	if err != nil {
 		return err
 	}
 	line.Color, line.Width = l.Color, vg.Points(1.4)
 	bars.Color, bars.CapWidth = l.Color, vg.Points(4)
 	marks.GlyphStyle = draw.GlyphStyle{Color: l.Color, Radius: glyph, Shape: draw.CircleGlyph{}}
-	switch l.LineStyle {
+	switch l.Style {
 	case Dashed:
 		line.Dashes = []vg.Length{vg.Points(5), vg.Points(2.5)}
 		marks.Shape = draw.BoxGlyph{}
@@ -115,23 +115,23 @@ func (l *Line) add(p *plot.Plot, legend *plot.Legend) error {
 	return nil
 }
 
-// spots adapts points to the plotting library's interfaces.
-type spots []Point
+// plotPoints adapts points to the plotting library's interfaces.
+type plotPoints []Point
 
-func (s spots) Len() int                { return len(s) }
-func (s spots) XY(i int) (x, y float64) { return s[i].X, s[i].Y }
-func (s spots) YError(i int) (low, high float64) {
-	if s[i].Low == 0 && s[i].High == 0 {
+func (s plotPoints) Len() int                { return len(s) }
+func (s plotPoints) XY(i int) (x, y float64) { return s[i].X, s[i].Y }
+func (s plotPoints) YError(i int) (low, high float64) {
+	if s[i].ErrorLow == 0 && s[i].ErrorHigh == 0 {
 		return 0, 0
 	}
-	return s[i].Y - s[i].Low, s[i].High - s[i].Y
+	return s[i].Y - s[i].ErrorLow, s[i].ErrorHigh - s[i].Y
 }
 
 // axes sets the ranges and the ticks of the axes.
 func (c *Chart) axes(p *plot.Plot) {
 	var ticks []plot.Tick
 	for _, place := range c.XTicks {
-		ticks = append(ticks, plot.Tick{Value: place.Value, Label: place.Name})
+		ticks = append(ticks, plot.Tick{Value: place.Value, Label: place.Label})
 	}
 	p.X.Tick.Marker = plot.ConstantTicks(ticks)
 	first, last := c.XTicks[0].Value, c.XTicks[len(c.XTicks)-1].Value
@@ -155,12 +155,12 @@ func (c *Chart) bounds() (low, high float64) {
 	low, high = math.Inf(1), 0
 	for _, l := range c.Lines {
 		for _, p := range l.Points {
-			high = max(high, p.Y, p.High)
+			high = max(high, p.Y, p.ErrorHigh)
 			if p.Y > 0 {
 				low = min(low, p.Y)
 			}
-			if p.Low > 0 {
-				low = min(low, p.Low)
+			if p.ErrorLow > 0 {
+				low = min(low, p.ErrorLow)
 			}
 		}
 	}

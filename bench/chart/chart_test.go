@@ -15,18 +15,18 @@ import (
 	"troupe/bench/sweep"
 )
 
-// madeUp is a sweep report with invented results.
-func madeUp(targets []string, sizes, reads []int) *sweep.Report {
-	r := &sweep.Report{Shape: load.Concurrency{Sessions: 21, Outstanding: 20}}
+// syntheticReport is a sweep report with invented results.
+func syntheticReport(targets []string, sizes, reads []int) *sweep.Report {
+	r := &sweep.Report{Concurrency: load.Concurrency{Sessions: 21, Outstanding: 20}}
 	for _, servers := range sizes {
-		size := sweep.SizeResult{Servers: servers}
+		size := sweep.EnsembleSizeResult{Servers: servers}
 		for _, percent := range reads {
-			row := load.Row{Workload: load.MixedWorkload(percent), Concurrency: r.Shape}
+			row := load.WorkloadResults{Workload: load.MixedWorkload(percent), Concurrency: r.Concurrency}
 			for i, target := range targets {
 				rate := float64(10000+900*percent) / float64(1+3*i) * (1 + float64(servers)*float64(percent-40)/300)
 				cpu := 1e6 / rate
-				row.Targets = append(row.Targets, load.Series{Target: target, MinRate: 0.9 * rate, MaxRate: 1.05 * rate,
-					Median: load.Sample{Rate: rate, ServerCPU: cpu, LeaderCPU: cpu / 2, WireBytes: 1200 * float64(servers), P50: 300 * cpu, P90: 500 * cpu, P99: 900 * cpu, P999: 4000 * cpu, Max: 5000 * cpu}})
+				row.Targets = append(row.Targets, load.TargetSamples{Target: target, MinRate: 0.9 * rate, MaxRate: 1.05 * rate,
+					Median: load.Sample{OpsPerSecond: rate, ServerCPU: cpu, LeaderCPU: cpu / 2, NetworkBytesPerOp: 1200 * float64(servers), P50: 300 * cpu, P90: 500 * cpu, P99: 900 * cpu, P999: 4000 * cpu, Max: 5000 * cpu}})
 			}
 			size.Rows = append(size.Rows, row)
 		}
@@ -36,7 +36,7 @@ func madeUp(targets []string, sizes, reads []int) *sweep.Report {
 }
 
 func TestFromSweep_DrawsALinePerTargetAndEnsembleSize(t *testing.T) {
-	r := madeUp([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100})
+	r := syntheticReport([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100})
 	charts := FromSweep(r)
 	lines := map[string]int{"throughput-reads": 6, "cpu-reads": 6, "throughput-servers-0": 2, "latency-0": 6,
 		"throughput-servers-100": 2, "latency-100": 6}
@@ -57,7 +57,7 @@ func TestFromSweep_DrawsALinePerTargetAndEnsembleSize(t *testing.T) {
 }
 
 func TestFromModel_IncludesZooKeeperPaperResults(t *testing.T) {
-	charts := FromModel(madeUp([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100}))
+	charts := FromModel(syntheticReport([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100}))
 	lines := map[string]int{"model-0": 3, "model-100": 3, "model-observers": 4}
 	if len(charts) != len(lines) {
 		t.Errorf("got %d charts; want one per expected name", len(charts))
@@ -75,7 +75,7 @@ func TestFromModel_IncludesZooKeeperPaperResults(t *testing.T) {
 		}
 		checkFiles(t, &c)
 	}
-	if charts := FromModel(madeUp([]string{load.Troupe}, []int{3}, []int{50})); charts != nil {
+	if charts := FromModel(syntheticReport([]string{load.Troupe}, []int{3}, []int{50})); charts != nil {
 		t.Errorf("got %d charts, want none: the sweep has too little data for the model", len(charts))
 	}
 }
@@ -123,7 +123,7 @@ func checkFiles(t *testing.T, c *Chart) {
 }
 
 func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
-	r := madeUp([]string{load.ExternalTarget}, []int{3}, []int{50})
+	r := syntheticReport([]string{load.ExternalTarget}, []int{3}, []int{50})
 	charts := FromSweep(r)
 	if len(charts) != 2 { // external servers have no CPU time charts, and a single ensemble size has no chart by size
 		t.Errorf("got %d charts; want 2", len(charts))
@@ -135,7 +135,7 @@ func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
 }
 
 func TestFromSweep_OmitsThroughputChartsForFixedRateLoad(t *testing.T) {
-	r := madeUp([]string{load.Troupe}, []int{1, 3}, []int{0, 100})
+	r := syntheticReport([]string{load.Troupe}, []int{1, 3}, []int{0, 100})
 	r.Settings.Rate = 2000
 	for _, c := range FromSweep(r) {
 		if strings.Contains(c.Name, "throughput") {

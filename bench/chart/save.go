@@ -44,9 +44,9 @@ func withFallbackFonts(svg []byte) []byte {
 	return bytes.ReplaceAll(svg, []byte("font-family:Liberation Sans;"), []byte("font-family:Liberation Sans,Arial,Helvetica,sans-serif;"))
 }
 
-// widerFonts is the free space next to the legend, as a share of its width, for browsers that replace the font with a
+// legendMargin is the free space next to the legend, as a share of its width, for browsers that replace the font with a
 // wider one.
-const widerFonts = 0.2
+const legendMargin = 0.2
 
 // draw draws title, lines and legend. The legend is to the right of the lines, where it hides none of them.
 func (c *Chart) draw(p *plot.Plot, legend plot.Legend, on vg.CanvasSizer) {
@@ -56,7 +56,7 @@ func (c *Chart) draw(p *plot.Plot, legend plot.Legend, on vg.CanvasSizer) {
 	all = draw.Crop(all, margin, -margin, margin, -margin)
 	all = heading(all, c.Title, 12)
 	all = heading(all, c.YLabel, 9)
-	right := legend.Rectangle(all).Size().X*(1+widerFonts) + legendGap
+	right := legend.Rectangle(all).Size().X*(1+legendMargin) + legendGap
 	lines := draw.Crop(all, 0, -right, 0, 0)
 	p.Draw(lines)
 	legend.Draw(draw.Crop(all, all.Size().X-right+legendGap, 0, 0, 0))

@@ -26,9 +26,9 @@ func znode(data string, created, changed wire.Zxid, version int32) clients.Node 
 // if it is applied, has zxid 100+i.
 func sampleLog() (a clients.RequestLog, truth clients.Tree) {
 	conn := 1
-	sent := func(req wire.Request) *clients.Entry {
+	sent := func(req wire.Request) *clients.LoggedRequest {
 		at := outset.Add(time.Duration(len(a)) * time.Second)
-		a = append(a, clients.Entry{Request: req, Session: session, ConnNumber: conn, SentAt: at, EndedAt: at.Add(time.Second / 2)})
+		a = append(a, clients.LoggedRequest{Request: req, Session: session, ConnIndex: conn, SentAt: at, EndedAt: at.Add(time.Second / 2)})
 		return &a[len(a)-1]
 	}
 	answered := func(req wire.Request, body wire.Body, code wire.ErrorCode) {
@@ -63,8 +63,8 @@ func sampleLog() (a clients.RequestLog, truth clients.Tree) {
 	}
 }
 
-// altered returns a copy of the tree in which some znodes are replaced and some paths are removed.
-func altered(tree, with clients.Tree, without ...string) clients.Tree {
+// alteredTree returns a copy of the tree in which some znodes are replaced and some paths are removed.
+func alteredTree(tree, with clients.Tree, without ...string) clients.Tree {
 	tree = maps.Clone(tree)
 	maps.Copy(tree, with)
 	for _, path := range without {
@@ -73,7 +73,7 @@ func altered(tree, with clients.Tree, without ...string) clients.Tree {
 	return tree
 }
 
-func judged(a clients.RequestLog, tree clients.Tree) string {
+func violationsText(a clients.RequestLog, tree clients.Tree) string {
 	return strings.Join(CheckWrites(map[string]clients.RequestLog{"/w": a}, tree), "\n")
 }
 
@@ -81,11 +81,11 @@ func TestWrites_AllowsBothOutcomesOfUnansweredRequests(t *testing.T) {
 	a, truth := sampleLog()
 	for name, tree := range map[string]clients.Tree{
 		"the truth":          truth,
-		"nothing unanswered": altered(truth, nil, "/w/s-9", "/w/m10a", "/w/m10b"),
-		"all unanswered": altered(truth, clients.Tree{"/w/s-11": znode("11", 111, 111, 0), "/w/s-12": znode("12", 112, 112, 0),
+		"nothing unanswered": alteredTree(truth, nil, "/w/s-9", "/w/m10a", "/w/m10b"),
+		"all unanswered": alteredTree(truth, clients.Tree{"/w/s-11": znode("11", 111, 111, 0), "/w/s-12": znode("12", 112, 112, 0),
 			"/w/counter": znode("14", 101, 114, 3)}),
 	} {
-		if got := judged(a, tree); got != "" {
+		if got := violationsText(a, tree); got != "" {
 			t.Errorf("%s: violations %q, want none", name, got)
 		}
 	}
@@ -119,7 +119,7 @@ func TestWrites_DetectsEveryInjectedError(t *testing.T) {
 		"no ephemeral":         {nil, "/w/alive", "/w/alive is missing"},
 		"another owner":        {clients.Tree{"/w/alive": znode("", 102, 102, 0)}, "", "acknowledged at 0x66"},
 	} {
-		if got := judged(a, altered(truth, c.with, c.without)); !strings.Contains(got, c.want) {
+		if got := violationsText(a, alteredTree(truth, c.with, c.without)); !strings.Contains(got, c.want) {
 			t.Errorf("%s: want %q in the violations:\n%s", name, c.want, got)
 		}
 	}
@@ -131,12 +131,12 @@ func TestWrites_RestoredTreeMatchesRequestLogUpToRestorePoint(t *testing.T) {
 	a, truth := sampleLog()
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}
 	for ms, fits := range map[time.Duration]bool{2900: false, 3100: true, 4400: true, 4600: false} {
-		if got := judged(a.AsOf(outset.Add(ms*time.Millisecond)), then); (got == "") != fits {
+		if got := violationsText(a.AsOf(outset.Add(ms*time.Millisecond)), then); (got == "") != fits {
 			t.Errorf("log as of %d ms: got violations %q, want a match: %t", ms, got, fits)
 		}
 	}
 	for zxid, fits := range map[wire.Zxid]bool{102: false, 103: true, 104: false} {
-		if got := judged(a.AsOfRestore(zxid), altered(then, nil, "/w/alive")); (got == "") != fits {
+		if got := violationsText(a.AfterRestore(zxid), alteredTree(then, nil, "/w/alive")); (got == "") != fits {
 			t.Errorf("log restored to %v: got violations %q, want a match: %t", zxid, got, fits)
 		}
 	}
@@ -144,12 +144,12 @@ func TestWrites_RestoredTreeMatchesRequestLogUpToRestorePoint(t *testing.T) {
 
 func TestCompareTrees_IgnoresConfigNode(t *testing.T) {
 	_, truth := sampleLog()
-	if got := CompareTrees(truth, altered(truth, clients.Tree{"/zookeeper/config": {Data: "its own"}})); got != nil {
+	if got := CompareTrees(truth, alteredTree(truth, clients.Tree{"/zookeeper/config": {Data: "its own"}})); got != nil {
 		t.Errorf("differences = %v, want none", got)
 	}
-	for _, other := range []clients.Tree{altered(truth, nil, "/other"), altered(truth, clients.Tree{"/more": {}}),
-		altered(truth, clients.Tree{"/other": {DataIsNull: true}}), altered(truth, clients.Tree{"/other": {ACL: "[]"}}),
-		altered(truth, clients.Tree{"/w": znode("", 100, 100, 1)})} {
+	for _, other := range []clients.Tree{alteredTree(truth, nil, "/other"), alteredTree(truth, clients.Tree{"/more": {}}),
+		alteredTree(truth, clients.Tree{"/other": {DataIsNull: true}}), alteredTree(truth, clients.Tree{"/other": {ACL: "[]"}}),
+		alteredTree(truth, clients.Tree{"/w": znode("", 100, 100, 1)})} {
 		if got := CompareTrees(truth, other); len(got) != 1 {
 			t.Errorf("want one complaint: %q", got)
 		}

@@ -42,7 +42,7 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 	}
 	values := make(map[state]string)
 	for i := range ops {
-		if o := &ops[i]; o.Outcome == history.Done && slices.Contains(history.VersionedKinds, o.Kind) {
+		if o := &ops[i]; o.Outcome == history.Succeeded && slices.Contains(history.RegisterOpKinds, o.Kind) {
 			values[state{o.Path, o.Version}] = cmp.Or(o.Value, o.Result)
 		}
 	}
@@ -70,7 +70,7 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 }
 
 // types maps an operation's outcome to the :type of its completion event in a Jepsen history.
-var types = map[history.Outcome]string{history.Done: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
+var types = map[history.Outcome]string{history.Succeeded: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
 
 // writeEvents writes each event as an EDN map. The callback formats the event's :f and :value fields.
 func writeEvents(w io.Writer, all []event, what func(*event) string) error {
@@ -93,11 +93,11 @@ func elle(e *event) string {
 	got := strings.Fields(e.op.Result)
 	for i, path := range strings.Fields(e.op.Path) {
 		name, list := strings.TrimPrefix(path, history.Root+"/"), "nil"
-		if e.ended && e.op.Outcome == history.Done && i < len(got) {
+		if e.ended && e.op.Outcome == history.Succeeded && i < len(got) {
 			list = got[i]
 		}
 		reads = append(reads, fmt.Sprintf("[:r %q %s]", name, list))
-		if e.op.Kind == history.Append {
+		if e.op.Kind == history.ListAppend {
 			writes = append(writes, fmt.Sprintf("[:append %q %q]", name, e.op.Value))
 		}
 	}
@@ -111,7 +111,7 @@ func knossos(e *event) string {
 		return fmt.Sprintf(":f :write, :value %q", o.Value)
 	case o.Kind == history.CompareAndSet:
 		return fmt.Sprintf(":f :cas, :value [%s %q]", orNil(e.was), o.Value)
-	case e.ended && o.Outcome == history.Done:
+	case e.ended && o.Outcome == history.Succeeded:
 		return ":f :read, :value " + orNil(o.Result)
 	}
 	return ":f :read, :value nil"
@@ -125,12 +125,12 @@ func orNil(value string) string {
 	return fmt.Sprintf("%q", value)
 }
 
-// JepsenFiles maps the name of each input file of Jepsen's checkers to a function that writes it. The files are
+// JepsenHistoryWriters maps the name of each input file of Jepsen's checkers to a function that writes it. The files are
 // lists.edn and, in the directory registers, one for each register.
-func JepsenFiles(ops []history.Op) map[string]func(io.Writer) error {
+func JepsenHistoryWriters(ops []history.Op) map[string]func(io.Writer) error {
 	files := map[string]func(io.Writer) error{
 		"lists.edn": func(w io.Writer) error {
-			return writeEvents(w, events(ops, []history.Kind{history.ReadLists, history.Append}), elle)
+			return writeEvents(w, events(ops, []history.Kind{history.ReadLists, history.ListAppend}), elle)
 		},
 	}
 	registers := make(map[string][]event)

@@ -56,7 +56,7 @@ func readEDN(t *testing.T, tokens *[]string) (all []any) {
 func operations(t *testing.T, e *RunRecord, file string) (ops []porcupine.Operation) {
 	t.Helper()
 	var text strings.Builder
-	if err := JepsenFiles(e.Ops)[file](&text); err != nil {
+	if err := JepsenHistoryWriters(e.Ops)[file](&text); err != nil {
 		t.Fatal(err)
 	}
 	tokens := token.FindAllString(text.String(), -1)
@@ -129,11 +129,11 @@ func TestJepsenFiles_ExportedHistoriesParseAndGiveSameVerdict(t *testing.T) {
 	}{
 		{func(*RunRecord) {}, true, true},
 		{func(e *RunRecord) { e.Ops[6].Result = "x" }, false, true},
-		{func(e *RunRecord) { e.Ops[4].Outcome = history.Done }, false, true},
-		{on("gather", func(o *history.Op) { o.Result = "[] []" }), true, false},
-		{on("last gather", func(o *history.Op) { o.Result = `["a","c"] []` }), true, false},
+		{func(e *RunRecord) { e.Ops[4].Outcome = history.Succeeded }, false, true},
+		{onOp("gather", func(o *history.Op) { o.Result = "[] []" }), true, false},
+		{onOp("last gather", func(o *history.Op) { o.Result = `["a","c"] []` }), true, false},
 	} {
-		e := good()
+		e := correctRun()
 		c.spoil(e)
 		if r := operations(t, e, "registers/r.edn"); len(r) < 6 || porcupine.CheckOperations(casRegister, r) != c.registers {
 			t.Errorf("%d operations on the register, want them to be right: %t\n%v", len(r), c.registers, r)

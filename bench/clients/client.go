@@ -42,12 +42,12 @@ func (c *Client) RequestLog() RequestLog {
 // Go sends a request on a connection of the session, and calls the callback with the request's log entry when it
 // completes. The callback must not block. An error means that the connection has ended: the request was neither sent
 // nor recorded.
-func (c *Client) Go(conn *client.Conn, req wire.Request, done func(Entry)) error {
+func (c *Client) Go(conn *client.Conn, req wire.Request, done func(LoggedRequest)) error {
 	if conn != c.conn {
 		c.conn = conn
 		c.conns++
 	}
-	e := Entry{Request: req, Session: conn.SessionID(), ConnNumber: c.conns, Server: conn.Server(), SentAt: time.Now()}
+	e := LoggedRequest{Request: req, Session: conn.SessionID(), ConnIndex: c.conns, Server: conn.Server(), SentAt: time.Now()}
 	c.mu.Lock()
 	n := len(c.log)
 	c.log = append(c.log, e)
@@ -69,14 +69,14 @@ func (c *Client) Go(conn *client.Conn, req wire.Request, done func(Entry)) error
 
 // Do waits for a connection, sends a request, and waits until it completes. The request's outcome is in the returned
 // entry; Do returns an error only if the session or the context ends first.
-func (c *Client) Do(ctx context.Context, req wire.Request) (Entry, error) {
-	ended := make(chan Entry, 1)
+func (c *Client) Do(ctx context.Context, req wire.Request) (LoggedRequest, error) {
+	ended := make(chan LoggedRequest, 1)
 	for {
 		conn, err := c.Session.Wait(ctx)
 		if err != nil {
-			return Entry{}, err
+			return LoggedRequest{}, err
 		}
-		if c.Go(conn, req, func(e Entry) { ended <- e }) == nil {
+		if c.Go(conn, req, func(e LoggedRequest) { ended <- e }) == nil {
 			break
 		}
 	}
@@ -84,6 +84,6 @@ func (c *Client) Do(ctx context.Context, req wire.Request) (Entry, error) {
 	case e := <-ended:
 		return e, nil
 	case <-ctx.Done():
-		return Entry{}, context.Cause(ctx)
+		return LoggedRequest{}, context.Cause(ctx)
 	}
 }

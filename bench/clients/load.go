@@ -24,8 +24,8 @@ const (
 type Options struct {
 	// Servers are the client addresses. Writer i first connects to server i modulo their number.
 	Servers []string
-	// Client has the writers' TLS settings and credentials.
-	Client client.Options
+	// ClientOptions has the writers' TLS settings and credentials.
+	ClientOptions client.Options
 	// Root is the path prefix of the writers' znodes, as in "/w". None of them may exist yet.
 	Root    string
 	Writers int
@@ -35,11 +35,11 @@ type Options struct {
 	PaddingBytes int
 	// ThinkTime is a writer's pause before each request. It leaves CPU time to the servers.
 	ThinkTime time.Duration
-	// FailFast makes writers leave a server that is silent for a few seconds, such as a paused or partitioned one.
-	FailFast bool
-	// OptionalACL, if not nil, is an ACL that some of the creates use, and that servers may reject as invalid. It
+	// LeaveSilentServers makes writers leave a server that is silent for a few seconds, such as a paused or partitioned one.
+	LeaveSilentServers bool
+	// RejectableACL, if not nil, is an ACL that some of the creates use, and that servers may reject as invalid. It
 	// requires MaxInFlight to be 1.
-	OptionalACL []wire.ACL
+	RejectableACL []wire.ACL
 }
 
 // Load is a set of running writers. Each has one session with an ephemeral znode, creates, sets and deletes znodes
@@ -56,13 +56,13 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	l := &Load{stop: stop}
 	connect := dialTimeout
-	if o.FailFast {
+	if o.LeaveSilentServers {
 		connect = shortSilence
 	}
 	for i := range o.Writers {
 		first := i % len(o.Servers)
 		c, err := Open(client.Options{Servers: slices.Concat(o.Servers[first:], o.Servers[:first]), SessionTimeout: sessionTimeout,
-			ConnectTimeout: connect, RetryPause: interval, TLS: o.Client.TLS, Login: o.Client.Login, Auth: o.Client.Auth})
+			ConnectTimeout: connect, RetryPause: interval, TLS: o.ClientOptions.TLS, Login: o.ClientOptions.Login, Auth: o.ClientOptions.Auth})
 		if err == nil {
 			l.Writers = append(l.Writers, &Writer{Client: c, Root: fmt.Sprint(o.Root, i), o: o})
 			err = l.Writers[i].prepare(ctx)
@@ -157,11 +157,11 @@ func (l *Load) RequestLogs() map[string]RequestLog {
 	return all
 }
 
-// LogsAsOfRestore returns the writers' request logs without the requests that a restore to the given zxid undoes.
-func (l *Load) LogsAsOfRestore(to wire.Zxid) map[string]RequestLog {
+// LogsAfterRestore returns the writers' request logs without the requests that a restore to the given zxid undoes.
+func (l *Load) LogsAfterRestore(to wire.Zxid) map[string]RequestLog {
 	all := l.RequestLogs()
 	for root, a := range all {
-		all[root] = a.AsOfRestore(to)
+		all[root] = a.AfterRestore(to)
 	}
 	return all
 }

@@ -9,12 +9,12 @@ import (
 	"troupe/wire/client"
 )
 
-// Entry is a request that was sent, and what its client knows of the outcome.
-type Entry struct {
-	Request    wire.Request
-	Session    wire.SessionID
-	ConnNumber int    // number of the client's connection
-	Server     string // address of the server that the request was sent to
+// LoggedRequest is a request that was sent, and what its client knows of the outcome.
+type LoggedRequest struct {
+	Request   wire.Request
+	Session   wire.SessionID
+	ConnIndex int    // number of the client's connection
+	Server    string // address of the server that the request was sent to
 	// EndedAt is when the reply arrived or the connection was lost. It is zero while the request is in flight.
 	SentAt, EndedAt time.Time
 
@@ -28,10 +28,12 @@ type Entry struct {
 }
 
 // Acknowledged reports whether the client was told that the request has succeeded.
-func (e *Entry) Acknowledged() bool { return e.Answered && e.Code == wire.OK && e.DecodeErr == nil }
+func (e *LoggedRequest) Acknowledged() bool {
+	return e.Answered && e.Code == wire.OK && e.DecodeErr == nil
+}
 
 // Err returns why the request is not acknowledged, nil if it is.
-func (e *Entry) Err() error {
+func (e *LoggedRequest) Err() error {
 	switch {
 	case !e.Answered:
 		return client.ErrConnectionLost
@@ -42,7 +44,7 @@ func (e *Entry) Err() error {
 }
 
 // end notes the outcome of the request.
-func (e *Entry) end(r client.Reply) {
+func (e *LoggedRequest) end(r client.Reply) {
 	e.EndedAt = time.Now()
 	if errors.Is(r.Err(), client.ErrConnectionLost) {
 		return
@@ -53,10 +55,10 @@ func (e *Entry) end(r client.Reply) {
 	}
 }
 
-func (e *Entry) String() string { return Describe(e.Request) }
+func (e *LoggedRequest) String() string { return FormatRequest(e.Request) }
 
-// Describe formats a request for violation messages.
-func Describe(req wire.Request) string {
+// FormatRequest formats a request for violation messages.
+func FormatRequest(req wire.Request) string {
 	switch r := req.(type) {
 	case *wire.Create:
 		return fmt.Sprintf("%v %s mode %d %.40q", r.Op(), r.Path, r.Mode, r.Data)
@@ -69,7 +71,7 @@ func Describe(req wire.Request) string {
 	case *wire.Multi:
 		text := "multi"
 		for _, inner := range r.Ops {
-			text += " {" + Describe(inner) + "}"
+			text += " {" + FormatRequest(inner) + "}"
 		}
 		return text
 	}
@@ -77,7 +79,7 @@ func Describe(req wire.Request) string {
 }
 
 // RequestLog is one client's requests and their outcomes, in the order sent.
-type RequestLog []Entry
+type RequestLog []LoggedRequest
 
 // AsOf returns the log as it was at an earlier time.
 func (a RequestLog) AsOf(moment time.Time) (then RequestLog) {
@@ -86,16 +88,16 @@ func (a RequestLog) AsOf(moment time.Time) (then RequestLog) {
 			break
 		}
 		if !e.EndedAt.Before(moment) {
-			e = Entry{Request: e.Request, Session: e.Session, ConnNumber: e.ConnNumber, Server: e.Server, SentAt: e.SentAt}
+			e = LoggedRequest{Request: e.Request, Session: e.Session, ConnIndex: e.ConnIndex, Server: e.Server, SentAt: e.SentAt}
 		}
 		then = append(then, e)
 	}
 	return then
 }
 
-// AsOfRestore returns the log without the requests that a restore to the given zxid undoes: later requests, and creates
+// AfterRestore returns the log without the requests that a restore to the given zxid undoes: later requests, and creates
 // of ephemeral znodes, since a restore ends all sessions.
-func (a RequestLog) AsOfRestore(to wire.Zxid) (kept RequestLog) {
+func (a RequestLog) AfterRestore(to wire.Zxid) (kept RequestLog) {
 	for _, e := range a {
 		if e.Zxid > to {
 			break

@@ -36,12 +36,12 @@ func (t Tree) Subtree(root string) Tree {
 
 // ReadTree reads the subtree at root, after a sync. No client may write to the subtree meanwhile, but znodes below the
 // paths in the variadic argument may be deleted. If the context ends first, ReadTree closes the connection.
-func ReadTree(ctx context.Context, conn *client.Conn, root string, fleeting ...string) (Tree, error) {
+func ReadTree(ctx context.Context, conn *client.Conn, root string, mayChange ...string) (Tree, error) {
 	defer context.AfterFunc(ctx, conn.Abandon)()
 	err := conn.Sync(ctx, "/")
 	t := Tree{}
 	for level := []string{root}; len(level) > 0 && err == nil; {
-		level, err = t.read(conn, level, fleeting)
+		level, err = t.read(conn, level, mayChange)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the tree at %s: %w", conn.Server(), err)
@@ -67,7 +67,7 @@ func (t Tree) read(conn *client.Conn, paths, fleeting []string) (below []string,
 			if bad == nil {
 				answered(body)
 			} else if err == nil {
-				err = fmt.Errorf("%s: %w", Describe(req), bad)
+				err = fmt.Errorf("%s: %w", FormatRequest(req), bad)
 			}
 		})
 		if failed != nil {

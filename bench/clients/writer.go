@@ -68,7 +68,7 @@ func (w *Writer) work(ctx context.Context) {
 // leaveIfSilent starts a timer that closes the connection and so fails its requests in flight. The caller stops the
 // timer once the server has answered.
 func (w *Writer) leaveIfSilent(conn *client.Conn) *time.Timer {
-	if w.o.FailFast {
+	if w.o.LeaveSilentServers {
 		return time.AfterFunc(3*time.Second, conn.Abandon)
 	}
 	return time.AfterFunc(sessionTimeout, conn.Abandon)
@@ -94,7 +94,7 @@ func (w *Writer) write(ctx context.Context, conn *client.Conn) {
 		window <- struct{}{}
 	}
 	for take(); servers.Sleep(ctx, w.o.ThinkTime) == nil && ctx.Err() == nil && w.failed.Load() == nil; take() {
-		if w.Go(conn, w.next(), func(e Entry) { w.ended(e); <-window }) != nil {
+		if w.Go(conn, w.next(), func(e LoggedRequest) { w.ended(e); <-window }) != nil {
 			break // the connection has ended
 		}
 	}
@@ -124,13 +124,13 @@ func (w *Writer) next() wire.Request {
 		return &wire.SetData{Path: *pair + "b", Data: data}
 	}
 	req := create(w.Root+"/s-", data, wire.ModePersistentSequential)
-	if n%10 == 9 && w.o.OptionalACL != nil {
-		req.ACL = w.o.OptionalACL
+	if n%10 == 9 && w.o.RejectableACL != nil {
+		req.ACL = w.o.RejectableACL
 	}
 	return req
 }
 
-func (w *Writer) ended(e Entry) {
+func (w *Writer) ended(e LoggedRequest) {
 	switch {
 	case e.Acknowledged():
 		if multi, ok := e.Request.(*wire.Multi); ok {
@@ -138,13 +138,13 @@ func (w *Writer) ended(e Entry) {
 			w.pair.Store(new(path[:len(path)-1]))
 		}
 		w.acknowledged.Add(1)
-	case e.Answered && !(w.UsesOptionalACL(e) && e.Code == wire.InvalidACL):
+	case e.Answered && !(w.UsesRejectableACL(e) && e.Code == wire.InvalidACL):
 		w.fail(fmt.Errorf("%v: %w", &e, e.Err()))
 	}
 }
 
-// UsesOptionalACL reports whether an entry is a create with the ACL that servers may reject.
-func (w *Writer) UsesOptionalACL(e Entry) bool {
+// UsesRejectableACL reports whether an entry is a create with the ACL that servers may reject.
+func (w *Writer) UsesRejectableACL(e LoggedRequest) bool {
 	c, ok := e.Request.(*wire.Create)
-	return ok && slices.Equal(c.ACL, w.o.OptionalACL)
+	return ok && slices.Equal(c.ACL, w.o.RejectableACL)
 }

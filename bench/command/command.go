@@ -100,7 +100,7 @@ func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 }
 
 // New is the command "troupe bench". With nil credentials it has no flags for TLS and authentication.
-func New(credentials Credentials) *cobra.Command {
+func New(credentials CredentialFlags) *cobra.Command {
 	o := load.Defaults()
 	f := newFlags(&o)
 	cmd := &cobra.Command{
@@ -189,7 +189,7 @@ func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run 
 	}()
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	o.HelperBinary, o.Binary, o.Progress = self, cmp.Or(o.Binary, self), cmd.ErrOrStderr()
+	o.ChildProcessBinary, o.Binary, o.Progress = self, cmp.Or(o.Binary, self), cmd.ErrOrStderr()
 	found, err := run(ctx)
 	if err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// Credentials are the TLS and authentication flags that all commands of the binary share.
-type Credentials interface {
+// CredentialFlags are the TLS and authentication flags that all commands of the binary share.
+type CredentialFlags interface {
 	// Bind adds the flags to a command. One of them is --tls.
 	Bind(*cobra.Command)
 	// ClientOptions returns the options that the flags select. Warnings and prompts go to errs.
@@ -21,7 +21,7 @@ type Credentials interface {
 
 // bindCredentials adds the flags to a command that has --connect, and applies them to o before the command runs. Without
 // --connect, --tls makes the benchmark create certificates for the servers that it starts.
-func bindCredentials(cmd *cobra.Command, credentials Credentials, o *load.Options) {
+func bindCredentials(cmd *cobra.Command, credentials CredentialFlags, o *load.Options) {
 	if credentials == nil {
 		return
 	}
@@ -31,7 +31,7 @@ func bindCredentials(cmd *cobra.Command, credentials Credentials, o *load.Option
 	cmd.Flags().AddFlagSet(shared.Flags())
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.ExternalServers != "" {
-			o.Client, err = credentials.ClientOptions(cmd.ErrOrStderr())
+			o.ClientOptions, err = credentials.ClientOptions(cmd.ErrOrStderr())
 			return err
 		}
 		o.TLS, err = cmd.Flags().GetBool("tls")

@@ -47,7 +47,7 @@ func newFailover() *cobra.Command {
 			for _, f := range faults {
 				o.Faults = append(o.Faults, failover.Fault(f))
 			}
-			o.Warmup, o.LoadAfterFault, o.Downtime = seconds(lead), seconds(after), seconds(away)
+			o.Warmup, o.LoadAfterFault, o.FollowerDowntime = seconds(lead), seconds(after), seconds(away)
 			return measure(cmd, &o.Options, json, keep, func(ctx context.Context) (results, error) {
 				return failover.Run(ctx, o)
 			})
@@ -64,8 +64,8 @@ func newFailover() *cobra.Command {
 	fs.IntVar(&o.ValueBytes, "value", o.ValueBytes, "bytes of data in each write")
 	fs.Float64Var(&lead, "lead", o.Warmup.Seconds(), "seconds of load before a fault")
 	fs.Float64Var(&after, "after", o.LoadAfterFault.Seconds(), "seconds of load after it, at least")
-	fs.Float64Var(&away, "away", o.Downtime.Seconds(), "restart: seconds between the kill of the follower and its start")
-	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
+	fs.Float64Var(&away, "away", o.FollowerDowntime.Seconds(), "restart: seconds between the kill of the follower and its start")
+	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.BoolVar(&keep, "keep", false, "do not remove the servers' directory, which has their logs")

@@ -28,7 +28,7 @@ func newScenario() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "scenario",
 		Short:        "Measure watchers, sessions, starts, checkpoints and overload",
-		Long:         scenarioLong + scenario.Descriptions(),
+		Long:         scenarioLong + scenario.HelpText(),
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,19 +46,19 @@ func newScenario() *cobra.Command {
 	fs.IntSliceVar(&o.Watchers, "watchers", o.Watchers, "fan-out: numbers of sessions that watch")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions: number of idle sessions")
 	fs.IntVar(&o.LockContenders, "contenders", o.LockContenders, "locks: number of sessions that want the lock")
-	fs.StringSliceVar(&o.OverloadKinds, "loads", o.OverloadKinds, "overload: some of "+strings.Join(scenario.LoadNames(), ", ")+"; all if empty")
+	fs.StringSliceVar(&o.OverloadKinds, "loads", o.OverloadKinds, "overload: some of "+strings.Join(scenario.OverloadKinds(), ", ")+"; all if empty")
 	fs.IntSliceVar(&o.Znodes, "znodes", o.Znodes, "trees, writes, checkpoints: sizes of the tree, in ascending order")
 	fs.Float64Var(&o.Rate, "rate", o.Rate, "checkpoints, rejoin: writes per second; 0 is half of Apache ZooKeeper's highest rate")
 	fs.DurationVar(&o.Duration, "for", o.Duration, "writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
-	fs.DurationVar(&o.SettleTimeout, "settle", o.SettleTimeout, "the longest wait for a server's memory to become stable")
+	fs.DurationVar(&o.StableMemoryTimeout, "settle", o.StableMemoryTimeout, "the longest wait for a server's memory to become stable")
 	fs.IntVar(&o.FailoverSessions, "failover-sessions", o.FailoverSessions, "failover: number of sessions")
 	fs.IntVar(&o.FailoverWatches, "failover-watches", o.FailoverWatches, "failover: watches of all sessions together")
-	fs.IntVar(&o.StormSessions, "storm-sessions", o.StormSessions, "storm: number of sessions")
+	fs.IntVar(&o.ConnectStormSessions, "storm-sessions", o.ConnectStormSessions, "storm: number of sessions")
 	fs.DurationVar(&o.SessionTimeout, "session-timeout", o.SessionTimeout, "failover, storm, watches: timeout of the sessions")
 	fs.IntSliceVar(&o.Watches, "watches", o.Watches, "watches: numbers of watches, in ascending order")
 	fs.IntSliceVar(&o.TreeZnodes, "tree-znodes", o.TreeZnodes, "large-tree: sizes of the tree, in ascending order; a fifth of the znodes have one parent")
-	fs.IntVar(&o.JoinZnodes, "join-znodes", o.JoinZnodes, "join: size of the tree")
-	fs.IntVar(&o.JoinRate, "join-rate", o.JoinRate, "join: requests per second, half of them writes")
+	fs.IntVar(&o.FollowerJoinZnodes, "join-znodes", o.FollowerJoinZnodes, "join: size of the tree")
+	fs.IntVar(&o.FollowerJoinRequestRate, "join-rate", o.FollowerJoinRequestRate, "join: requests per second, half of them writes")
 	fs.BoolVar(&o.OfflineFill, "offline-fill", o.OfflineFill, "large-tree, join: write troupe's data directories instead of sending creates, which is faster")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")

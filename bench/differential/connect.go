@@ -27,7 +27,7 @@ type credentials struct {
 //	readOnly=no       yes, no, none (the byte is absent) or a token
 //	trail=x'00'       bytes after all that
 //	on=other          not sent: the server to connect to, see ServerAddrs
-func (s *Target) connectFrame(args []Token) ([]byte, error) {
+func (s *Target) connectFrame(args []RequestToken) ([]byte, error) {
 	field := map[string]string{"timeout": strconv.Itoa(defaultTimeout), "session": "0", "zxid": "0L",
 		"version": "0", "readOnly": "no", "trail": "x''", "password": `"` + strings.Repeat(`\x00`, 16) + `"`}
 	for _, arg := range args {
@@ -48,12 +48,12 @@ func (s *Target) connectFrame(args []Token) ([]byte, error) {
 	if l, ok := s.logins[field["password"]]; ok {
 		field["password"] = strconv.Quote(string(l.password))
 	}
-	var tokens []Token
+	var tokens []RequestToken
 	for _, key := range []string{"version", "zxid", "timeout", "session", "password", "readOnly", "trail"} {
 		if key == "session" {
 			field[key] += "L"
 		}
-		tokens = append(tokens, Token(field[key]))
+		tokens = append(tokens, RequestToken(field[key]))
 	}
 	b, err := body(tokens, s.last)
 	return append(appendInt(nil, int32(len(b))), b...), err
@@ -71,7 +71,7 @@ func (s *Target) open(name, where string) (*conn, error) {
 }
 
 // connect opens a connection, pipelines requests after the connect request, and renders the replies.
-func (s *Target) connect(step *Step, behind []Step) ([]string, error) {
+func (s *Target) connect(step *ScriptStep, behind []ScriptStep) ([]string, error) {
 	where, args := destination(step.Args)
 	out, err := s.connectFrame(args)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 
 var sessionIDs = regexp.MustCompile(`0x[0-9a-f]{8,16}`)
 
-// word sends a four-letter word. The blocks of a dump (a line and those indented below it) are sorted, since ZooKeeper
+// fourLetterWord sends a four-letter word. The blocks of a dump (a line and those indented below it) are sorted, since ZooKeeper
 // returns them in hash order.
-func (s *Target) word(args []Token) ([]string, error) {
+func (s *Target) fourLetterWord(args []RequestToken) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // keys runs the script step "keys": it sends a four-letter word, and returns the keys of its output, in order.
-func (s *Target) keys(args []Token) ([]string, error) {
+func (s *Target) keys(args []RequestToken) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {
@@ -25,7 +25,7 @@ func (s *Target) keys(args []Token) ([]string, error) {
 }
 
 // values runs the script step "values": it sends a four-letter word, and returns the values of the named keys.
-func (s *Target) values(args []Token) ([]string, error) {
+func (s *Target) values(args []RequestToken) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {

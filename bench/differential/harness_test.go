@@ -66,10 +66,10 @@ func TestScripts_SurviveFormattingAndParsing(t *testing.T) {
 			t.Errorf("%s: formatting and parsing changes the script (error %v), want it unchanged", s.Name, err)
 		}
 		for _, line := range s.Lines {
-			if line.Step == nil {
+			if line.ScriptStep == nil {
 				continue
 			}
-			if step, err := ParseStep(line.Step.Text()); err != nil || !reflect.DeepEqual(step, line.Step) {
+			if step, err := ParseStep(line.ScriptStep.Text()); err != nil || !reflect.DeepEqual(step, line.ScriptStep) {
 				t.Errorf("%s: formatting and parsing %q gives %v, %v; want the same step", s.Name, line.Text, step, err)
 			}
 		}
@@ -160,7 +160,7 @@ func TestCompare_ReportsUnexplainedDifferences(t *testing.T) {
 		t.Fatal(err)
 	}
 	differences, explained := Compare(recorded, played, false)
-	if len(differences) != 1 || differences[0].Step != "a ping" || differences[0].TroupeReplies[0] != "a ping ok @4" {
+	if len(differences) != 1 || differences[0].StepText != "a ping" || differences[0].TroupeReplies[0] != "a ping ok @4" {
 		t.Errorf("got differences %v, want only the ping", differences)
 	}
 	if len(explained) != 1 {
@@ -169,22 +169,22 @@ func TestCompare_ReportsUnexplainedDifferences(t *testing.T) {
 }
 
 func TestShrink_MinimizesFailingSteps(t *testing.T) {
-	var steps []Step
+	var steps []ScriptStep
 	for range 100 {
 		steps = append(steps, *ask("a", "ping"))
 	}
-	steps[30] = Step{ConnName: "b", Verb: "burst", Burst: []Step{*ask("b", "ping"), *ask("b", "sync", "/"), *ask("b", "ping")}}
+	steps[30] = ScriptStep{ConnName: "b", Action: "burst", PipelinedSteps: []ScriptStep{*ask("b", "ping"), *ask("b", "sync", "/"), *ask("b", "ping")}}
 	steps[70] = *ask("c", "whoAmI")
-	fails := func(steps []Step) bool {
+	fails := func(steps []ScriptStep) bool {
 		sync, who := false, false
 		for i := range steps {
-			sync = sync || slices.ContainsFunc(steps[i].Burst, func(s Step) bool { return s.Op == "sync" })
+			sync = sync || slices.ContainsFunc(steps[i].PipelinedSteps, func(s ScriptStep) bool { return s.Op == "sync" })
 			who = who || sync && steps[i].Op == "whoAmI"
 		}
 		return who
 	}
 	got := Shrink(steps, 1000, fails)
-	if len(got) != 2 || len(got[0].Burst) != 1 || got[0].Burst[0].Op != "sync" || got[1].Op != "whoAmI" {
+	if len(got) != 2 || len(got[0].PipelinedSteps) != 1 || got[0].PipelinedSteps[0].Op != "sync" || got[1].Op != "whoAmI" {
 		t.Errorf("shrunk to %v, want a burst of one sync, and whoAmI", got)
 	}
 }
@@ -192,7 +192,7 @@ func TestShrink_MinimizesFailingSteps(t *testing.T) {
 // TestGenerator_IsDeterministicPerSeed: the same seed produces the same steps, and the steps survive being formatted
 // and parsed again.
 func TestGenerator_IsDeterministicPerSeed(t *testing.T) {
-	g, again := NewGenerator(7, 20, true), NewGenerator(7, 20, true)
+	g, again := NewRequestGenerator(7, 20, true), NewRequestGenerator(7, 20, true)
 	for range 2000 {
 		step, n := g.Next()
 		same, m := again.Next()

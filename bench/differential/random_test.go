@@ -20,7 +20,7 @@ var (
 
 const (
 	episodeOps  = 10000 // maximum number of requests on one pair of fresh servers
-	fewestOps   = 700   // minimum number of requests per pair of servers, since fewer are not worth the startup time
+	minOps      = 700   // minimum number of requests per pair of servers, since fewer are not worth the startup time
 	shrinkTries = 200
 )
 
@@ -54,7 +54,7 @@ func TestRandom_RepliesMatchApache(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	per := max(min(episodeOps, (total+len(variants)-1)/len(variants)), fewestOps)
+	per := max(min(episodeOps, (total+len(variants)-1)/len(variants)), minOps)
 	for i, done := 0, 0; done < total && !t.Failed(); i, done = i+1, done+per {
 		v := variants[i%len(variants)]
 		s := *seed + uint64(i/len(variants))
@@ -65,8 +65,8 @@ func TestRandom_RepliesMatchApache(t *testing.T) {
 func episode(t *testing.T, v variant, seed uint64, ops int) {
 	began := time.Now()
 	pair := startPair(t, v)
-	g := NewGenerator(seed, v.burst, v.deployment == ensemble)
-	var steps []Step
+	g := NewRequestGenerator(seed, v.burst, v.deployment == ensemble)
+	var steps []ScriptStep
 	for n := 0; n < ops; {
 		step, count := g.Next()
 		steps, n = append(steps, *step), n+count
@@ -80,7 +80,7 @@ func episode(t *testing.T, v variant, seed uint64, ops int) {
 			return
 		}
 	}
-	t.Logf("%d requests in %.1f s; Apache was woken %d times", ops, time.Since(began).Seconds(), pair.StallPings())
+	t.Logf("%d requests in %.1f s; Apache was woken %d times", ops, time.Since(began).Seconds(), pair.UnblockingPings())
 }
 
 // startPair starts an empty Apache ZooKeeper and an empty Troupe, configured not to expire sessions or reap znodes.
@@ -95,9 +95,9 @@ func startPair(t *testing.T, v variant) *ServerPair {
 }
 
 // shrink prints a minimal sequence of steps that still shows the difference.
-func shrink(t *testing.T, v variant, steps []Step) {
+func shrink(t *testing.T, v variant, steps []ScriptStep) {
 	attempt := 0
-	fails := func(steps []Step) (failed bool) {
+	fails := func(steps []ScriptStep) (failed bool) {
 		attempt++
 		t.Run(fmt.Sprintf("shrink/%d", attempt), func(t *testing.T) {
 			pair := startPair(t, v)

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// Token is one typed piece of a request's body, in the script's notation:
+// RequestToken is one typed piece of a request's body, in the script's notation:
 //
 //	/a/b "text\n"        a string or buffer, with its length
 //	null                 length -1
@@ -25,11 +25,11 @@ import (
 //	x'00ff'              bytes as they are
 //	{create /a "" open 0}  one member of a multi: its header and its body
 //	end                  the header that ends a multi
-type Token string
+type RequestToken string
 
 // tokenize cuts a line at spaces outside of quotes and brackets.
-func tokenize(line string) ([]Token, error) {
-	var tokens []Token
+func tokenize(line string) ([]RequestToken, error) {
+	var tokens []RequestToken
 	depth, start := 0, -1
 	for i := 0; i < len(line); i++ {
 		switch c := line[i]; {
@@ -44,7 +44,7 @@ func tokenize(line string) ([]Token, error) {
 			i = end
 		case c == ' ' && depth == 0:
 			if start >= 0 {
-				tokens = append(tokens, Token(line[start:i]))
+				tokens = append(tokens, RequestToken(line[start:i]))
 			}
 			start = -1
 			continue
@@ -61,7 +61,7 @@ func tokenize(line string) ([]Token, error) {
 		return nil, fmt.Errorf("unbalanced brackets in %q", line)
 	}
 	if start >= 0 {
-		tokens = append(tokens, Token(line[start:]))
+		tokens = append(tokens, RequestToken(line[start:]))
 	}
 	return tokens, nil
 }
@@ -80,7 +80,7 @@ func quoteEnd(line string, i int) (int, error) {
 }
 
 // body encodes tokens as a request body. zxid is the last zxid seen on the target server.
-func body(tokens []Token, zxid int64) ([]byte, error) {
+func body(tokens []RequestToken, zxid int64) ([]byte, error) {
 	var b []byte
 	for _, t := range tokens {
 		var err error

@@ -10,7 +10,7 @@ import (
 )
 
 // sasl authenticates with a user and a password. The result is one line, since the tokens differ each time.
-func (s *Target) sasl(step *Step) ([]string, error) {
+func (s *Target) sasl(step *ScriptStep) ([]string, error) {
 	if len(step.Args) != 2 {
 		return nil, fmt.Errorf("want a user and a password, not %v", step.Args)
 	}
@@ -26,8 +26,8 @@ func (s *Target) sasl(step *Step) ([]string, error) {
 		}
 		var e wire.Encoder
 		e.Buffer(next)
-		ask := Step{Op: wire.OpSasl.String(), Args: []Token{Token("x'" + hex.EncodeToString(e.Bytes()) + "'")}}
-		lines, err := s.send(step.ConnName, []Step{ask})
+		ask := ScriptStep{Op: wire.OpSasl.String(), Args: []RequestToken{RequestToken("x'" + hex.EncodeToString(e.Bytes()) + "'")}}
+		lines, err := s.send(step.ConnName, []ScriptStep{ask})
 		if err != nil {
 			return nil, err
 		}

@@ -23,35 +23,35 @@ const confirmed = "confirmed "
 
 // Script is a sequence of requests for a fresh server, with the replies recorded from Apache ZooKeeper.
 type Script struct {
-	Name           string
-	Config         []string // lines of zoo.cfg
-	JVMArgs        []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
-	OnlyDeployment string   // the only deployment (standalone or ensemble) that the script runs on; "" for both
-	Lines          []Line
-	// RecordedDeployment is set if Apache ZooKeeper's replies can be recorded only from a standalone server or only
+	Name      string
+	Config    []string // lines of zoo.cfg
+	JVMArgs   []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
+	RunOnlyOn string   // the only deployment (standalone or ensemble) that the script runs on; "" for both
+	Lines     []ScriptLine
+	// RecordOnlyOn is set if Apache ZooKeeper's replies can be recorded only from a standalone server or only
 	// from an ensemble. For example, an Apache ensemble never answers a write that it cannot decode.
-	RecordedDeployment string
-	Checksum           string // checksum of the text that Apache ZooKeeper has confirmed; see HasValidChecksum
+	RecordOnlyOn string
+	Checksum     string // checksum of the text that Apache ZooKeeper has confirmed; see HasValidChecksum
 }
 
-// Line is one step with its recorded replies. Without a step it is a comment or setting, which is preserved verbatim.
-type Line struct {
+// ScriptLine is one step with its recorded replies. Without a step it is a comment or setting, which is preserved verbatim.
+type ScriptLine struct {
 	Number              int // 1-based line number in the file
 	Text                string
-	Step                *Step
+	ScriptStep          *ScriptStep
 	WantReplies         []string // the replies recorded from a standalone server, or from an ensemble if the script is ensemble-only
 	WantEnsembleReplies []string // an ensemble's replies; nil if they equal the standalone replies
 }
 
 // answers returns the recorded replies of a standalone server or of an ensemble.
-func (l *Line) answers(many bool) []string {
-	if many && l.WantEnsembleReplies != nil {
+func (l *ScriptLine) answers(ensemble bool) []string {
+	if ensemble && l.WantEnsembleReplies != nil {
 		return l.WantEnsembleReplies
 	}
 	return l.WantReplies
 }
 
-// Step is one action of a script. In these examples, "a" is the name of a connection and "-" stands for none:
+// ScriptStep is one action of a script. In these examples, "a" is the name of a connection and "-" stands for none:
 //
 //	a connect timeout=30000 ...   opens a session; see connectFrame
 //	a create /x "" open 0         sends a request: an operation's name or op:N, and its body
@@ -72,13 +72,13 @@ func (l *Line) answers(many bool) []string {
 //	- word wchp                   sends a four-letter word on a connection of its own
 //	- keys srvr                   lists the keys in a four-letter word's output
 //	- values srvr Mode Zxid       lists the values of these keys
-type Step struct {
-	ConnName string
-	Verb     string // "request", "burst" (several pipelined requests), or a special action such as "connect"
-	Op       string // the operation, if the step is a request
-	Xid      *int32 // the request's explicit xid, or nil
-	Args     []Token
-	Burst    []Step
+type ScriptStep struct {
+	ConnName       string
+	Action         string // "request", "burst" (several pipelined requests), or a special action such as "connect"
+	Op             string // the operation, if the step is a request
+	Xid            *int32 // the request's explicit xid, or nil
+	Args           []RequestToken
+	PipelinedSteps []ScriptStep
 }
 
 var verbs = map[string]bool{"connect": true, "open": true, "bytes": true, "eof": true, "drop": true,
@@ -104,7 +104,7 @@ func ParseScript(text string) (*Script, error) {
 	s := &Script{}
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	for i := 0; i < len(lines); i++ {
-		line := Line{Number: i + 1, Text: lines[i]}
+		line := ScriptLine{Number: i + 1, Text: lines[i]}
 		if want, ok := strings.CutPrefix(line.Text, answer); ok && len(s.Lines) > 0 {
 			last := &s.Lines[len(s.Lines)-1]
 			last.WantReplies = append(last.WantReplies, want)
@@ -129,7 +129,7 @@ func ParseScript(text string) (*Script, error) {
 }
 
 // add parses one line of a script: a comment, a setting or a step.
-func (s *Script) add(line Line) error {
+func (s *Script) add(line ScriptLine) error {
 	if sum, ok := strings.CutPrefix(line.Text, confirmed); ok {
 		s.Checksum = sum
 		return nil
@@ -141,31 +141,31 @@ func (s *Script) add(line Line) error {
 	case setting == "jvm":
 		s.JVMArgs = append(s.JVMArgs, rest)
 	case setting == "only":
-		s.OnlyDeployment = rest
+		s.RunOnlyOn = rest
 	case setting == "recorded":
-		s.RecordedDeployment = rest
+		s.RecordOnlyOn = rest
 	default:
 		step, err := ParseStep(line.Text)
 		if err != nil {
 			return err
 		}
-		line.Step = step
+		line.ScriptStep = step
 	}
 	s.Lines = append(s.Lines, line)
 	return nil
 }
 
 // ParseStep reads one step.
-func ParseStep(text string) (*Step, error) {
+func ParseStep(text string) (*ScriptStep, error) {
 	name, rest, _ := strings.Cut(text, " ")
 	if inner, ok := strings.CutPrefix(rest, "{\n"); ok {
-		step := &Step{ConnName: name, Verb: "burst"}
+		step := &ScriptStep{ConnName: name, Action: "burst"}
 		for line := range strings.SplitSeq(strings.TrimSuffix(inner, "\n}"), "\n") {
 			one, err := ParseStep(name + " " + strings.TrimSpace(line))
 			if err != nil {
 				return nil, err
 			}
-			step.Burst = append(step.Burst, *one)
+			step.PipelinedSteps = append(step.PipelinedSteps, *one)
 		}
 		return step, nil
 	}
@@ -179,14 +179,14 @@ func ParseStep(text string) (*Step, error) {
 	return newStep(name, tokens)
 }
 
-func newStep(name string, tokens []Token) (*Step, error) {
-	step := &Step{ConnName: name, Verb: "request"}
+func newStep(name string, tokens []RequestToken) (*ScriptStep, error) {
+	step := &ScriptStep{ConnName: name, Action: "request"}
 	switch first := string(tokens[0]); {
 	case verbs[first]:
-		step.Verb, step.Args = first, tokens[1:]
+		step.Action, step.Args = first, tokens[1:]
 		return step, nil
 	case first == "cut":
-		step.Verb, tokens = first, tokens[1:]
+		step.Action, tokens = first, tokens[1:]
 	case first[0] == '#':
 		xid, err := strconv.ParseInt(first[1:], 10, 32)
 		if err != nil {
@@ -208,7 +208,9 @@ func newStep(name string, tokens []Token) (*Step, error) {
 
 // WaitsForTimers reports whether the script waits for time to pass.
 func (s *Script) WaitsForTimers() bool {
-	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.Step != nil && (l.Step.Verb == "await" || l.Step.Verb == "alone") })
+	return slices.ContainsFunc(s.Lines, func(l ScriptLine) bool {
+		return l.ScriptStep != nil && (l.ScriptStep.Action == "await" || l.ScriptStep.Action == "alone")
+	})
 }
 
 // HasValidChecksum reports whether the script is unchanged since Apache ZooKeeper gave its recorded replies.
@@ -242,23 +244,23 @@ func (s *Script) text() string {
 }
 
 // Text is the step as it is written in a script.
-func (step *Step) Text() string {
-	if step.Verb != "burst" {
+func (step *ScriptStep) Text() string {
+	if step.Action != "burst" {
 		return step.ConnName + " " + step.action()
 	}
 	var b strings.Builder
 	b.WriteString(step.ConnName + " {\n")
-	for i := range step.Burst {
-		b.WriteString("  " + step.Burst[i].action() + "\n")
+	for i := range step.PipelinedSteps {
+		b.WriteString("  " + step.PipelinedSteps[i].action() + "\n")
 	}
 	return b.String() + "}"
 }
 
 // action formats the step without the name of its connection.
-func (step *Step) action() string {
+func (step *ScriptStep) action() string {
 	var words []string
-	if step.Verb != "request" {
-		words = append(words, step.Verb)
+	if step.Action != "request" {
+		words = append(words, step.Action)
 	}
 	if step.Xid != nil {
 		words = append(words, fmt.Sprintf("#%d", *step.Xid))

@@ -32,9 +32,9 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 	var mu sync.Mutex
 	met := make(map[string]int)
 	all, done := scriptRuns(t), 0
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		all = slices.DeleteFunc(all, func(p scriptRun) bool {
-			return p.deployment == ensemble && p.s.OnlyDeployment == "" && !p.s.differsInEnsemble()
+			return p.deployment == ensemble && p.s.RunOnlyOn == "" && !p.s.differsInEnsemble()
 		})
 	}
 	t.Run("play", func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 	var open []scriptRun
 	for _, p := range scriptRuns(t) {
-		if (p.s.RecordedDeployment == "" || p.s.RecordedDeployment == string(p.deployment)) && (*record || *live || !p.s.HasValidChecksum()) {
+		if (p.s.RecordOnlyOn == "" || p.s.RecordOnlyOn == string(p.deployment)) && (*record || *live || !p.s.HasValidChecksum()) {
 			open = append(open, p)
 		}
 	}
@@ -100,7 +100,7 @@ func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 
 // differsInEnsemble reports whether an ensemble replies differently from a standalone server.
 func (s *Script) differsInEnsemble() bool {
-	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.WantEnsembleReplies != nil })
+	return slices.ContainsFunc(s.Lines, func(l ScriptLine) bool { return l.WantEnsembleReplies != nil })
 }
 
 // confirm saves a script with the replies that Apache ZooKeeper has given, and updates its checksum.
@@ -139,7 +139,7 @@ func scriptRuns(t *testing.T) (list []scriptRun) {
 	t.Helper()
 	for _, s := range scripts(t) {
 		for _, f := range []deployment{standalone, ensemble} {
-			if s.OnlyDeployment == "" || s.OnlyDeployment == string(f) {
+			if s.RunOnlyOn == "" || s.RunOnlyOn == string(f) {
 				list = append(list, scriptRun{s, f})
 			}
 		}
@@ -149,10 +149,10 @@ func scriptRuns(t *testing.T) (list []scriptRun) {
 
 func play(t *testing.T, p scriptRun, kind servers.Kind) *Script {
 	t.Helper()
-	group, alone := launch(t, p.deployment, kind, found(t, p.s.Config), found(t, p.s.JVMArgs))
+	group, alone := launch(t, p.deployment, kind, withTestdataPath(t, p.s.Config), withTestdataPath(t, p.s.JVMArgs))
 	side := NewTarget(group)
-	side.StopOthers = alone
-	side.MayStall = kind == servers.Apache
+	side.StopOtherServers = alone
+	side.MayStallRequests = kind == servers.Apache
 	played, err := RunScript(p.s, side)
 	if err != nil {
 		t.Error(err)
@@ -174,8 +174,8 @@ func TestIntendedDifferences_AreAllInTheManual(t *testing.T) {
 	}
 }
 
-// found substitutes the absolute path of testdata into settings, since servers run in other directories.
-func found(t *testing.T, settings []string) []string {
+// withTestdataPath substitutes the absolute path of testdata into settings, since servers run in other directories.
+func withTestdataPath(t *testing.T, settings []string) []string {
 	t.Helper()
 	dir, err := filepath.Abs("testdata")
 	if err != nil {

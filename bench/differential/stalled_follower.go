@@ -17,14 +17,14 @@ const (
 // that may stall is sent a ping, whose reply is hidden.
 func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 	for range nudges {
-		if !s.MayStall {
+		if !s.MayStallRequests {
 			break
 		}
 		err := c.wait(stalledAfter)
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			break // stop pinging: the following read reports the error
 		}
-		s.StallPings++
+		s.UnblockingPings++
 		n := len(c.pending)
 		if err := c.write(c.enqueue(nil, &ping, nil)); err != nil {
 			return nil, err
@@ -38,7 +38,7 @@ func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 // then the leader checks hard quotas against stale counts. If the leader stalls, awaitApplied gives up, and the next
 // request wakes it.
 func (s *Target) awaitApplied() error {
-	if !s.MayStall || s.servers[leader] == "" {
+	if !s.MayStallRequests || s.servers[leader] == "" {
 		return nil
 	}
 	for deadline := time.Now().Add(stalledAfter); time.Now().Before(deadline); time.Sleep(catchUpEvery) {
@@ -51,7 +51,7 @@ func (s *Target) awaitApplied() error {
 			return nil
 		}
 	}
-	s.StallPings++
+	s.UnblockingPings++
 	return nil
 }
 

@@ -22,11 +22,11 @@ type request struct {
 // Target is one side of a comparison, Apache ZooKeeper or Troupe. It holds all connections to that server or ensemble,
 // and is not safe for concurrent use.
 type Target struct {
-	MayStall   bool // the servers may stall a request until they are pinged
-	StallPings int  // number of pings sent to unblock a stalled server
+	MayStallRequests bool // the servers may stall a request until they are pinged
+	UnblockingPings  int  // number of pings sent to unblock a stalled server
 
-	// StopOthers stops all servers except the script's default server; nil for a standalone server.
-	StopOthers func() error
+	// StopOtherServers stops all servers except the script's default server; nil for a standalone server.
+	StopOtherServers func() error
 
 	servers ServerAddrs
 	conns   map[string]*conn
@@ -57,7 +57,7 @@ func (s *Target) drop(name string) {
 
 // Run executes one step and returns the received frames, one line each: first those of the step's connection, then
 // those of all others. An error means that the server neither replied nor closed the connection.
-func (s *Target) Run(step *Step) ([]string, error) {
+func (s *Target) Run(step *ScriptStep) ([]string, error) {
 	lines, err := s.run(step)
 	if err != nil {
 		return nil, fmt.Errorf("connection %s: %w", step.ConnName, err)
@@ -65,11 +65,11 @@ func (s *Target) Run(step *Step) ([]string, error) {
 	for i := range lines {
 		lines[i] = step.ConnName + " " + lines[i]
 	}
-	switch step.Verb {
+	switch step.Action {
 	case "drop", "alone", "word", "keys", "values":
 		return lines, nil
 	}
-	others, err := s.drain(step)
+	others, err := s.collectEvents(step)
 	lines = append(lines, others...)
 	if step.closes() {
 		sortEvents(lines)
@@ -77,8 +77,8 @@ func (s *Target) Run(step *Step) ([]string, error) {
 	return lines, err
 }
 
-func (s *Target) run(step *Step) ([]string, error) {
-	switch step.Verb {
+func (s *Target) run(step *ScriptStep) ([]string, error) {
+	switch step.Action {
 	case "connect":
 		return s.connect(step, nil)
 	case "open":
@@ -88,31 +88,31 @@ func (s *Target) run(step *Step) ([]string, error) {
 		}
 		return nil, err
 	case "alone":
-		return nil, s.alone()
+		return nil, s.enterReadOnlyMode()
 	case "word":
-		return s.word(step.Args)
+		return s.fourLetterWord(step.Args)
 	case "keys":
 		return s.keys(step.Args)
 	case "values":
 		return s.values(step.Args)
 	}
 	if step.connects() {
-		return s.connect(&step.Burst[0], step.Burst[1:])
+		return s.connect(&step.PipelinedSteps[0], step.PipelinedSteps[1:])
 	}
 	c, ok := s.conns[step.ConnName]
-	if !ok && step.Verb == "drop" {
+	if !ok && step.Action == "drop" {
 		return nil, nil // the server has already closed the connection
 	}
 	if !ok {
 		return nil, errNotOpen
 	}
-	switch step.Verb {
+	switch step.Action {
 	case "request":
-		return s.send(step.ConnName, []Step{*step})
+		return s.send(step.ConnName, []ScriptStep{*step})
 	case "burst":
-		return s.send(step.ConnName, step.Burst)
+		return s.send(step.ConnName, step.PipelinedSteps)
 	case "cut":
-		return s.cut(step)
+		return s.sendTruncations(step)
 	case "bytes":
 		b, err := body(step.Args, s.last)
 		if err == nil {
@@ -140,11 +140,11 @@ func (s *Target) run(step *Step) ([]string, error) {
 		c.mute = false
 		return s.catchUp(step.ConnName)
 	}
-	return nil, fmt.Errorf("cannot %s", step.Verb)
+	return nil, fmt.Errorf("cannot %s", step.Action)
 }
 
 // send sends the requests in a single write, and collects their replies.
-func (s *Target) send(name string, steps []Step) ([]string, error) {
+func (s *Target) send(name string, steps []ScriptStep) ([]string, error) {
 	c := s.conns[name]
 	out, err := s.enqueueAll(c, nil, steps)
 	if err == nil {
@@ -156,7 +156,7 @@ func (s *Target) send(name string, steps []Step) ([]string, error) {
 	return s.collect(name)
 }
 
-func (s *Target) enqueueAll(c *conn, out []byte, steps []Step) ([]byte, error) {
+func (s *Target) enqueueAll(c *conn, out []byte, steps []ScriptStep) ([]byte, error) {
 	for i := range steps {
 		b, err := body(steps[i].Args, s.last)
 		if err != nil {
@@ -168,7 +168,7 @@ func (s *Target) enqueueAll(c *conn, out []byte, steps []Step) ([]byte, error) {
 }
 
 // enqueue appends the step's frame and remembers to expect a reply.
-func (c *conn) enqueue(out []byte, step *Step, body []byte) []byte {
+func (c *conn) enqueue(out []byte, step *ScriptStep, body []byte) []byte {
 	op, _ := parseOp(step.Op) // cannot fail: the operation was validated when the script was parsed
 	r := request{op: op}
 	if step.Xid != nil {
@@ -277,13 +277,13 @@ func (s *Target) untilClosed(name string) ([]string, error) {
 	}
 }
 
-// drain collects the watch events that a step has caused on other connections. It pings each of them, and renders the
+// collectEvents collects the watch events that a step has caused on other connections. It pings each of them, and renders the
 // frames that arrive before the reply. If the step has opened a connection, drain first pings that one to learn its
 // server's zxid.
-func (s *Target) drain(step *Step) ([]string, error) {
+func (s *Target) collectEvents(step *ScriptStep) ([]string, error) {
 	before := s.upToDate()
 	if step.connects() && s.conns[step.ConnName] != nil {
-		if _, err := s.send(step.ConnName, []Step{ping}); err != nil {
+		if _, err := s.send(step.ConnName, []ScriptStep{ping}); err != nil {
 			return nil, err
 		}
 	}
@@ -308,15 +308,15 @@ func (s *Target) drain(step *Step) ([]string, error) {
 }
 
 // connects reports whether the step opens a connection and creates or resumes a session on it.
-func (step *Step) connects() bool {
-	return step.Verb == "connect" || step.Verb == "burst" && step.Burst[0].Verb == "connect"
+func (step *ScriptStep) connects() bool {
+	return step.Action == "connect" || step.Action == "burst" && step.PipelinedSteps[0].Action == "connect"
 }
 
 // closes reports whether the step may end a session, and so delete ephemeral znodes. ZooKeeper deletes those in hash
 // order, so their events must be sorted.
-func (step *Step) closes() bool {
-	return step.Verb == "await" || step.Verb == "eof" || step.Verb == "release" || step.Op == wire.OpCloseSession.String() ||
-		slices.ContainsFunc(step.Burst, func(s Step) bool { return s.closes() })
+func (step *ScriptStep) closes() bool {
+	return step.Action == "await" || step.Action == "eof" || step.Action == "release" || step.Op == wire.OpCloseSession.String() ||
+		slices.ContainsFunc(step.PipelinedSteps, func(s ScriptStep) bool { return s.closes() })
 }
 
 // sortEvents sorts each run of consecutive watch events in place, and leaves the other lines where they are.

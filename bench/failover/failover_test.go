@@ -20,10 +20,10 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 	start := time.Unix(1000, 0)
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
-	write := func(server string, sent, ended int, answered bool) clients.Entry {
-		return clients.Entry{Server: server, SentAt: at(sent), EndedAt: at(ended), Answered: answered}
+	write := func(server string, sent, ended int, answered bool) clients.LoggedRequest {
+		return clients.LoggedRequest{Server: server, SentAt: at(sent), EndedAt: at(ended), Answered: answered}
 	}
-	s := measure([]clients.Entry{
+	s := measure([]clients.LoggedRequest{
 		write("a", -5000, -4990, true),
 		write("a", -900, -890, true), // ends a 4100 ms gap that began before the comparison window, and still counts
 		write("a", -40, -20, true),
@@ -35,11 +35,11 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 		write("b", 2500, 2600, true),
 		write("b", 2600, 2610, true),
 	}, at(0), "a", time.Second)
-	want := Sample{WriteGapMillis: 2295, BaselineGapMillis: 4100, P99Before: 20, P99After: 303, WritesPerSecond: 2, UnknownWrites: 1, FailedWrites: 1}
+	want := Sample{WriteOutageMillis: 2295, BaselineOutageMillis: 4100, P99BeforeFault: 20, P99AfterFault: 303, WritesPerSecond: 2, IndeterminateWrites: 1, FailedWrites: 1}
 	if s != want {
 		t.Errorf("got  %+v\nwant %+v", s, want)
 	}
-	if n := successes([]clients.Entry{write("", 0, 1, true), write("", 0, 2, false), write("", 0, 5, true)}, at(0), at(3)); n != 1 {
+	if n := successes([]clients.LoggedRequest{write("", 0, 1, true), write("", 0, 2, false), write("", 0, 5, true)}, at(0), at(3)); n != 1 {
 		t.Errorf("%d successful writes between 0 and 3 ms, want 1", n)
 	}
 }
@@ -56,7 +56,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 		"no fault":     func(o *Options) { o.Faults = nil },
 		"servers":      func(o *Options) { o.Servers = 2 },
 		"lead":         func(o *Options) { o.Warmup = time.Millisecond },
-		"window":       func(o *Options) { o.ComparisonWindow = 0 },
+		"window":       func(o *Options) { o.LatencyWindow = 0 },
 	} {
 		o := Defaults()
 		spoil(&o)
@@ -74,11 +74,11 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 	o := Defaults()
 	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 2
 	o.Faults = []Fault{RestartFollower}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		o.Faults = []Fault{KillLeader, RestartFollower, IsolateLeader} // IsolateLeader needs an ensemble with proxies
 	}
-	o.ComparisonWindow, o.Warmup, o.LoadAfterFault, o.Downtime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
-	o.Config = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
+	o.LatencyWindow, o.Warmup, o.LoadAfterFault, o.FollowerDowntime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
+	o.ExtraConfig = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
 	o.Binary, o.Dir = servertest.TroupeBinary(t), t.TempDir()
 	r, err := Run(t.Context(), o)
 	if err != nil {
@@ -94,7 +94,7 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 	}
 	for _, row := range back.Rows {
 		s := row.Targets[0].Samples[0]
-		if s.WriteGapMillis <= 0 || row.Fault == RestartFollower && s.StartupMillis <= 0 {
+		if s.WriteOutageMillis <= 0 || row.Fault == RestartFollower && s.StartupMillis <= 0 {
 			t.Errorf("%s: got %+v; want a positive outage, and a startup time after a restart", row.Fault, s)
 		}
 		if !strings.Contains(table.String(), "| "+string(row.Fault)+" | troupe |") {

@@ -41,15 +41,15 @@ type Options struct {
 	ValueBytes       int           // bytes of data in each write
 	Warmup           time.Duration // duration of the load before the fault
 	LoadAfterFault   time.Duration // minimum duration of the load after the fault
-	ComparisonWindow time.Duration // length of the windows before and after the fault that are compared
-	Downtime         time.Duration // how long a restarted follower stays down
+	LatencyWindow    time.Duration // length of the windows before and after the fault that are compared
+	FollowerDowntime time.Duration // how long a restarted follower stays down
 	RecoveryTimeout  time.Duration // how long an ensemble may take to accept writes again
 }
 
 // Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 20), Servers: 3, Faults: slices.Clone(Faults), Znodes: 10000,
-		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond, ComparisonWindow: time.Second, Downtime: 2 * time.Second,
+		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond, LatencyWindow: time.Second, FollowerDowntime: 2 * time.Second,
 		RecoveryTimeout: time.Minute}
 }
 
@@ -61,8 +61,8 @@ func (o *Options) check() error {
 	wrong.CheckRange("znodes", o.Znodes, 0, 10_000_000)
 	wrong.CheckRange("sessions", o.Sessions, 1, 1000)
 	wrong.CheckRange("value", o.ValueBytes, 0, 128<<10)
-	if o.ComparisonWindow <= 0 || o.Warmup < o.ComparisonWindow || o.LoadAfterFault < o.ComparisonWindow || o.Downtime <= 0 || o.RecoveryTimeout <= 0 {
-		wrong = append(wrong, fmt.Errorf("load before and after a fault must last %v or more, and other times must be positive", o.ComparisonWindow))
+	if o.LatencyWindow <= 0 || o.Warmup < o.LatencyWindow || o.LoadAfterFault < o.LatencyWindow || o.FollowerDowntime <= 0 || o.RecoveryTimeout <= 0 {
+		wrong = append(wrong, fmt.Errorf("load before and after a fault must last %v or more, and other times must be positive", o.LatencyWindow))
 	}
 	if len(o.Targets) == 0 || len(o.Faults) == 0 {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v and faults of %v", Targets, Faults))

@@ -11,8 +11,8 @@ import (
 // Report holds the results of a failover benchmark.
 type Report struct {
 	report.Header
-	Settings Settings `json:"settings"`
-	Rows     []Row    `json:"rows"`
+	Settings Settings       `json:"settings"`
+	Rows     []FaultResults `json:"rows"`
 }
 
 // Settings are the options that affect the results.
@@ -26,14 +26,14 @@ type Settings struct {
 	JVMHeap    string   `json:"heap"`
 }
 
-// Row holds the results for one fault on all targets.
-type Row struct {
-	Fault   Fault    `json:"fault"`
-	Targets []Series `json:"targets"`
+// FaultResults holds the results for one fault on all targets.
+type FaultResults struct {
+	Fault   Fault           `json:"fault"`
+	Targets []TargetSamples `json:"targets"`
 }
 
-// Series holds the repeated measurements of one fault on one server implementation, in the order taken.
-type Series struct {
+// TargetSamples holds the repeated measurements of one fault on one server implementation, in the order taken.
+type TargetSamples struct {
 	Target  string   `json:"target"`
 	Samples []Sample `json:"samples"`
 }
@@ -46,13 +46,13 @@ type goal struct {
 }
 
 var (
-	gap   = func(s *Sample) float64 { return s.WriteGapMillis }
+	gap   = func(s *Sample) float64 { return s.WriteOutageMillis }
 	goals = map[Fault]goal{
 		KillLeader:      {"no write", 150, gap},
 		StopLeader:      {"no write", 100, gap},
 		PauseLeader:     {"no write", 2000, gap},
 		IsolateLeader:   {"no write", 2000, gap},
-		KillFollower:    {"p99 after less before", 50, func(s *Sample) float64 { return s.P99After - s.P99Before }},
+		KillFollower:    {"p99 after less before", 50, func(s *Sample) float64 { return s.P99AfterFault - s.P99BeforeFault }},
 		RestartFollower: {"start", 1000, func(s *Sample) float64 { return s.StartupMillis }},
 	}
 )
@@ -62,7 +62,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\n%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.\n\n",
-		r.Describe(s.JVMHeap), s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
+		r.Summary(s.JVMHeap), s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
 	b.Header("fault", "target", "figure", "median", "worst", "goal", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
 		"writes/s", "lost", "failed", "missed")
 	for _, row := range r.Rows {
@@ -75,17 +75,17 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 }
 
 // line writes the table's line for one target.
-func (r *Row) line(b *report.Markdown, t *Series) {
+func (r *FaultResults) line(b *report.Markdown, t *TargetSamples) {
 	g := goals[r.Fault]
 	values, gaps := report.Collect(t.Samples, g.metric), report.Collect(t.Samples, gap)
 	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }
 	var lost, failed int
 	for i := range t.Samples {
-		lost, failed = lost+t.Samples[i].UnknownWrites, failed+t.Samples[i].FailedWrites
+		lost, failed = lost+t.Samples[i].IndeterminateWrites, failed+t.Samples[i].FailedWrites
 	}
 	b.Rowf("%s | %s | %s | %.1f | %.1f | %.0f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
 		g.name, report.Median(values), slices.Max(values), g.most, report.Median(gaps), slices.Max(gaps),
-		typical(func(s *Sample) float64 { return s.BaselineGapMillis }), typical(func(s *Sample) float64 { return s.P99Before }),
-		typical(func(s *Sample) float64 { return s.P99After }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
-		lost, failed, typical(func(s *Sample) float64 { return float64(s.MissedWrites) }))
+		typical(func(s *Sample) float64 { return s.BaselineOutageMillis }), typical(func(s *Sample) float64 { return s.P99BeforeFault }),
+		typical(func(s *Sample) float64 { return s.P99AfterFault }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
+		lost, failed, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }))
 }

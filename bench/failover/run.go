@@ -17,7 +17,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	r := &Report{Settings: Settings{o.Servers, o.Rounds, o.Znodes, o.Sessions, o.ValueBytes, o.Config, o.JVMHeap}}
+	r := &Report{Settings: Settings{o.Servers, o.Rounds, o.Znodes, o.Sessions, o.ValueBytes, o.ExtraConfig, o.JVMHeap}}
 	if err := o.Run(ctx, &r.Header, func() error { return o.measure(ctx, r) }); err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (o *Options) measure(ctx context.Context, r *Report) error {
 }
 
 // rows starts one ensemble per target, measures the given faults on these ensembles, and returns a row for each fault.
-func (o *Options) rows(ctx context.Context, faults []Fault) (rows []Row, err error) {
+func (o *Options) rows(ctx context.Context, faults []Fault) (rows []FaultResults, err error) {
 	var targets []*target
 	defer func() {
 		for _, t := range targets {
@@ -81,12 +81,12 @@ func (o *Options) rows(ctx context.Context, faults []Fault) (rows []Row, err err
 }
 
 // row measures one fault, alternating between the targets (A B B A).
-func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (Row, error) {
-	row := Row{Fault: fault}
+func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (FaultResults, error) {
+	row := FaultResults{Fault: fault}
 	for _, t := range targets {
-		row.Targets = append(row.Targets, Series{Target: t.name})
+		row.Targets = append(row.Targets, TargetSamples{Target: t.name})
 	}
-	err := o.Interleave(len(targets), func(round, i int) error {
+	err := o.AlternateTargets(len(targets), func(round, i int) error {
 		sample, err := o.round(ctx, targets[i], fault)
 		if err != nil {
 			return fmt.Errorf("%s, %s, round %d: %w", fault, targets[i].name, round+1, err)
@@ -99,7 +99,7 @@ func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (Row,
 
 // round injects one fault into a target under load, and repairs it.
 func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, error) {
-	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.Downtime+o.LoadAfterFault)
+	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.FollowerDowntime+o.LoadAfterFault)
 	defer cancel()
 	victim, err := t.victim(ctx, fault)
 	if err != nil {
@@ -120,9 +120,9 @@ func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, er
 	if err = errors.Join(err, t.repair(ctx, fault, victim)); err != nil {
 		return Sample{}, err
 	}
-	s := measure(writes, at.fault, t.Addr(victim), o.ComparisonWindow)
+	s := measure(writes, at.fault, t.Addr(victim), o.LatencyWindow)
 	if fault == RestartFollower {
-		s.StartupMillis, s.MissedWrites = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
+		s.StartupMillis, s.WritesWhileDown = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
 	}
 	return s, nil
 }
@@ -144,7 +144,7 @@ func (o *Options) injectAfterWarmup(ctx context.Context, t *target, fault Fault,
 		return at, errors.Join(err, servers.Sleep(ctx, o.LoadAfterFault))
 	}
 	at.killed = at.fault
-	if err := servers.Sleep(ctx, o.Downtime); err != nil {
+	if err := servers.Sleep(ctx, o.FollowerDowntime); err != nil {
 		return at, err
 	}
 	at.fault = time.Now()

@@ -11,29 +11,29 @@ import (
 // Sample holds the results of injecting one fault once, with times in milliseconds. Latencies are compared in two
 // windows of equal length, before and after the fault.
 type Sample struct {
-	// WriteGapMillis is the longest time between two successful writes after the fault. BaselineGapMillis is the same
+	// WriteOutageMillis is the longest time between two successful writes after the fault. BaselineOutageMillis is the same
 	// in the window before the fault, as a measure of the machine's noise.
-	WriteGapMillis    float64 `json:"gapMs"`
-	BaselineGapMillis float64 `json:"gapBeforeMs"`
-	// P99Before is the p99 latency of the writes that ended in the window before the fault. P99After is that of the
+	WriteOutageMillis    float64 `json:"gapMs"`
+	BaselineOutageMillis float64 `json:"gapBeforeMs"`
+	// P99BeforeFault is the p99 latency of the writes that ended in the window before the fault. P99After is that of the
 	// writes that began in the window after it.
-	P99Before float64 `json:"p99BeforeMs"`
-	P99After  float64 `json:"p99AfterMs"`
+	P99BeforeFault float64 `json:"p99BeforeMs"`
+	P99AfterFault  float64 `json:"p99AfterMs"`
 	// WritesPerSecond is successful writes per second in the window before the fault.
 	WritesPerSecond float64 `json:"writesPerSecond"`
-	// UnknownWrites counts failed writes that were sent to the faulty server, whose outcome is unknown. FailedWrites
+	// IndeterminateWrites counts failed writes that were sent to the faulty server, whose outcome is unknown. FailedWrites
 	// counts all other failed writes.
-	UnknownWrites int `json:"lost"`
-	FailedWrites  int `json:"failed"`
-	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and MissedWrites
+	IndeterminateWrites int `json:"lost"`
+	FailedWrites        int `json:"failed"`
+	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and WritesWhileDown
 	// is how many writes succeeded while it did not serve.
-	StartupMillis float64 `json:"startMs,omitempty"`
-	MissedWrites  int     `json:"missed,omitempty"`
+	StartupMillis   float64 `json:"startMs,omitempty"`
+	WritesWhileDown int     `json:"missed,omitempty"`
 }
 
 // measure computes a round's results from its writes in order of completion, the time of the fault, and the faulty
 // server's address.
-func measure(writes []clients.Entry, fault time.Time, victim string, window time.Duration) Sample {
+func measure(writes []clients.LoggedRequest, fault time.Time, victim string, window time.Duration) Sample {
 	s := Sample{}
 	var before, after []float64
 	var last time.Time
@@ -42,7 +42,7 @@ func measure(writes []clients.Entry, fault time.Time, victim string, window time
 		if !w.Acknowledged() {
 			switch {
 			case late && w.Server == victim:
-				s.UnknownWrites++
+				s.IndeterminateWrites++
 			case late:
 				s.FailedWrites++
 			}
@@ -50,9 +50,9 @@ func measure(writes []clients.Entry, fault time.Time, victim string, window time
 		}
 		recent := fault.Sub(w.EndedAt) <= window
 		if gap := report.Millis(w.EndedAt.Sub(last)); !last.IsZero() && late {
-			s.WriteGapMillis = max(s.WriteGapMillis, gap)
+			s.WriteOutageMillis = max(s.WriteOutageMillis, gap)
 		} else if !last.IsZero() && recent {
-			s.BaselineGapMillis = max(s.BaselineGapMillis, gap)
+			s.BaselineOutageMillis = max(s.BaselineOutageMillis, gap)
 		}
 		last = w.EndedAt
 		switch took := report.Millis(w.EndedAt.Sub(w.SentAt)); {
@@ -63,12 +63,12 @@ func measure(writes []clients.Entry, fault time.Time, victim string, window time
 		}
 	}
 	s.WritesPerSecond = float64(len(before)) / window.Seconds()
-	s.P99Before, s.P99After = report.Percentile(before, 99), report.Percentile(after, 99)
+	s.P99BeforeFault, s.P99AfterFault = report.Percentile(before, 99), report.Percentile(after, 99)
 	return s
 }
 
 // successes counts the writes that succeeded between two moments.
-func successes(writes []clients.Entry, from, to time.Time) (n int) {
+func successes(writes []clients.LoggedRequest, from, to time.Time) (n int) {
 	for _, w := range writes {
 		if w.Acknowledged() && w.EndedAt.After(from) && w.EndedAt.Before(to) {
 			n++
@@ -79,9 +79,9 @@ func successes(writes []clients.Entry, from, to time.Time) (n int) {
 
 func (s Sample) String() string {
 	text := fmt.Sprintf("gap %7.1f ms (%.1f before)  p99 %.1f -> %.1f ms  %.0f writes/s  lost %d  failed %d",
-		s.WriteGapMillis, s.BaselineGapMillis, s.P99Before, s.P99After, s.WritesPerSecond, s.UnknownWrites, s.FailedWrites)
+		s.WriteOutageMillis, s.BaselineOutageMillis, s.P99BeforeFault, s.P99AfterFault, s.WritesPerSecond, s.IndeterminateWrites, s.FailedWrites)
 	if s.StartupMillis > 0 {
-		text += fmt.Sprintf("  start %.0f ms, missed %d", s.StartupMillis, s.MissedWrites)
+		text += fmt.Sprintf("  start %.0f ms, missed %d", s.StartupMillis, s.WritesWhileDown)
 	}
 	return text
 }

@@ -40,7 +40,7 @@ func (t *target) start(ctx context.Context, o *Options) error {
 	if err := t.Start(ctx); err != nil {
 		return err
 	}
-	tree, err := loadgen.NewTree(ctx, t.Addrs(0), o.ValueBytes)
+	tree, err := loadgen.NewGrowingTree(ctx, t.Addrs(0), o.ValueBytes)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (t *target) victim(ctx context.Context, fault Fault) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		followers := t.ResponsiveInMode(ctx, "follower")
+		followers := t.ResponsiveServersInMode(ctx, "follower")
 		switch {
 		case len(followers) < len(t.Servers)-1:
 		case fault == KillFollower || fault == RestartFollower:

@@ -27,8 +27,8 @@ const (
 // writers is a group of sessions that write synchronously.
 type writers struct {
 	clients []*clients.Client
-	sets    []wire.Request  // the setData request that each client repeats
-	expired []clients.Entry // per client, the write that it could not send because its session had expired
+	sets    []wire.Request          // the setData request that each client repeats
+	expired []clients.LoggedRequest // per client, the write that it could not send because its session had expired
 	workers *loadgen.WorkerGroup
 
 	mu     sync.Mutex
@@ -38,7 +38,7 @@ type writers struct {
 
 // startWriters opens the sessions, which write until stop is called.
 func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, error) {
-	c := &writers{clients: make([]*clients.Client, o.Sessions), expired: make([]clients.Entry, o.Sessions), next: make(chan struct{})}
+	c := &writers{clients: make([]*clients.Client, o.Sessions), expired: make([]clients.LoggedRequest, o.Sessions), next: make(chan struct{})}
 	sessions, err := loadgen.OpenAll(o.Sessions, addrs, func(i int, addrs []string) (_ *client.Session, err error) {
 		c.clients[i], err = clients.Open(client.Options{Servers: addrs, SessionTimeout: sessionTimeout, ConnectTimeout: connectTimeout, RetryPause: retryPause})
 		if err != nil {
@@ -80,7 +80,7 @@ func (c *writers) write(ctx context.Context, i int) error {
 	e, err := c.clients[i].Do(ctx, c.sets[i])
 	if errors.Is(err, client.ErrSessionExpired) {
 		now := time.Now()
-		c.expired[i] = clients.Entry{SentAt: now, EndedAt: now}
+		c.expired[i] = clients.LoggedRequest{SentAt: now, EndedAt: now}
 		<-ctx.Done() // the session cannot write any more
 	}
 	c.mu.Lock()
@@ -111,7 +111,7 @@ func (c *writers) successAfter(ctx context.Context, moment time.Time) error {
 }
 
 // stop closes the sessions, and returns all finished writes in order of completion.
-func (c *writers) stop() (writes []clients.Entry) {
+func (c *writers) stop() (writes []clients.LoggedRequest) {
 	_ = c.workers.Stop() // writers return no errors; failed writes are in the histories
 	var sessions []*client.Session
 	for _, w := range c.clients {
@@ -121,7 +121,7 @@ func (c *writers) stop() (writes []clients.Entry) {
 	late, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = loadgen.CloseAll(late, sessions)
-	writes = slices.DeleteFunc(append(writes, c.expired...), func(e clients.Entry) bool { return e.EndedAt.IsZero() })
-	slices.SortStableFunc(writes, func(a, b clients.Entry) int { return a.EndedAt.Compare(b.EndedAt) })
+	writes = slices.DeleteFunc(append(writes, c.expired...), func(e clients.LoggedRequest) bool { return e.EndedAt.IsZero() })
+	slices.SortStableFunc(writes, func(a, b clients.LoggedRequest) int { return a.EndedAt.Compare(b.EndedAt) })
 	return writes
 }

@@ -16,57 +16,57 @@ import (
 	"troupe/wire/client"
 )
 
-// ClickHouse lists the workloads of RunClickHouse in the order of the report. The "production" workload comes last,
+// ClickHouseWorkloads lists the workloads of RunClickHouse in the order of the report. The "production" workload comes last,
 // because its large tree is not removed afterwards.
-var ClickHouse = []Workload{"prod-mix", "read", "write", "read-multi", "write-multi", "list-heavy", "churn", "large-payload", "single-hot-get",
+var ClickHouseWorkloads = []Workload{"prod-mix", "read", "write", "read-multi", "write-multi", "list-heavy", "churn", "large-payload", "single-hot-get",
 	"multi-large", ClickHouseProduction}
 
-// ClickHouseDefaults returns the options with which the published ClickHouse results are measured.
+// ClickHouseDefaults returns the options with which the published ClickHouseWorkloads results are measured.
 func ClickHouseDefaults() Options {
 	o := Defaults()
-	o.Targets, o.Workloads, o.ConcurrencyLevels = []string{Troupe, Apache}, slices.Clone(ClickHouse), []Concurrency{{640, 1}}
-	o.Servers, o.ProductionScale, o.Keys, o.Znodes = 3, 0.1, 1, 0
-	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.SettleTimeout = 1, 4*time.Second, 500*time.Millisecond, 15*time.Second, 2*time.Second
+	o.Targets, o.Workloads, o.ConcurrencyLevels = []string{Troupe, Apache}, slices.Clone(ClickHouseWorkloads), []Concurrency{{640, 1}}
+	o.Servers, o.ClickHouseProductionScale, o.Keys, o.Znodes = 3, 0.1, 1, 0
+	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.IdleWaitTimeout = 1, 4*time.Second, 500*time.Millisecond, 15*time.Second, 2*time.Second
 	return o
 }
 
-// ClickHouseReport is a Report with a table layout for ClickHouse's workloads.
+// ClickHouseReport is a Report with a table layout for ClickHouseWorkloads's workloads.
 type ClickHouseReport struct{ *Report }
 
-// RunClickHouse is like Run, for ClickHouse Keeper's workloads. The variable ClickHouse lists them.
+// RunClickHouse is like Run, for ClickHouseWorkloads Keeper's workloads. The variable ClickHouseWorkloads lists them.
 func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	var wrong report.OptionErrors
 	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
-	report.CheckNames(&wrong, "workload", o.Workloads, ClickHouse, "")
-	if !(o.ProductionScale > 0 && o.ProductionScale <= 1) {
-		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.ProductionScale))
+	report.CheckNames(&wrong, "workload", o.Workloads, ClickHouseWorkloads, "")
+	if !(o.ClickHouseProductionScale > 0 && o.ClickHouseProductionScale <= 1) {
+		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.ClickHouseProductionScale))
 	}
 	if len(wrong) > 0 {
 		return ClickHouseReport{}, errors.Join(wrong...)
 	}
-	o.Workloads = slices.DeleteFunc(slices.Clone(ClickHouse), func(w Workload) bool { return !slices.Contains(o.Workloads, w) })
+	o.Workloads = slices.DeleteFunc(slices.Clone(ClickHouseWorkloads), func(w Workload) bool { return !slices.Contains(o.Workloads, w) })
 	r, err := Run(ctx, o)
 	return ClickHouseReport{r}, err
 }
 
-// measureClickHouse performs one run of a ClickHouse workload, and counts errors instead of stopping at the first. Each
+// measureClickHouse performs one run of a ClickHouseWorkloads workload, and counts errors instead of stopping at the first. Each
 // run of a Keeper stress test workload gets a fresh tree.
 func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
-	play := func(script func(int) loadgen.Script) (Sample, error) {
+	play := func(script func(int) loadgen.RequestSource) (Sample, error) {
 		var failed atomic.Int64
-		sample, err := t.playScripts(ctx, r, &failed, script)
+		sample, err := t.runScripts(ctx, r, &failed, script)
 		sample.Errors = failed.Load()
 		return sample, err
 	}
 	if r.Workload == ClickHouseProduction {
-		return play(func(int) loadgen.Script { return productionScript(t.groups) })
+		return play(func(int) loadgen.RequestSource { return productionScript(t.groups) })
 	}
 	tree, rng := newStressTree(stresses[r.Workload]), rand.New(rand.NewPCG(0, 1))
 	var creates []wire.Request
 	for _, path := range tree.paths() {
 		creates = append(creates, loadgen.CreateRequest(path, tree.value(rng)))
 	}
-	if err := loadgen.Execute(ctx, t.addrs, loadgen.ScriptOf(creates)); err != nil {
+	if err := loadgen.Execute(ctx, t.addrs, loadgen.SourceOf(creates)); err != nil {
 		return Sample{}, err
 	}
 	sample, err := play(tree.script)
@@ -106,35 +106,35 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\nServers of each kind: %d. Every write is synced. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
-		r.Describe(s.JVMHeap), s.Servers, s.Rounds, s.Seconds, s.WarmupSeconds)
-	if shape, rate := productionShape(s.ProductionScale); slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Workload == ClickHouseProduction }) {
+		r.Summary(s.JVMHeap), s.Servers, s.Rounds, s.Seconds, s.WarmupSeconds)
+	if shape, rate := productionShape(s.ClickHouseProductionScale); slices.ContainsFunc(r.Rows, func(row WorkloadResults) bool { return row.Workload == ClickHouseProduction }) {
 		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,
-			scaled(productionGroups, s.ProductionScale)*(1+groupLists*(1+listLength)+groupOthers))
+			scaled(productionGroups, s.ClickHouseProductionScale)*(1+groupLists*(1+listLength)+groupOthers))
 	}
 	b.WriteString("\n\n")
 	b.Header("load", "sessions", "requests/s: Troupe", "Apache", "ratio", "p99 ms: Troupe", "Apache", "server CPU us/request: Troupe", "Apache", "errors: Troupe", "Apache")
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		both := func(format string, figure func(*Series) float64) []string {
+		both := func(format string, figure func(*TargetSamples) float64) []string {
 			cells := []string{"-", "-"}
 			for i, target := range []string{Troupe, Apache} {
-				if s := row.Series(target); s != nil {
+				if s := row.SamplesOf(target); s != nil {
 					cells[i] = fmt.Sprintf(format, figure(s))
 				}
 			}
 			return cells
 		}
 		b.Row(slices.Concat([]string{string(row.Workload), fmt.Sprint(row.Concurrency.Sessions)},
-			both("%.0f", func(s *Series) float64 { return s.Median.Rate }), []string{report.FormatRatio(row.Ratio(Troupe, Apache))},
-			both("%.1f", func(s *Series) float64 { return s.Median.P99 / 1000 }),
-			both("%.1f", func(s *Series) float64 { return s.Median.ServerCPU }), both("%.0f", (*Series).errors))...)
+			both("%.0f", func(s *TargetSamples) float64 { return s.Median.OpsPerSecond }), []string{report.FormatRatio(row.ThroughputRatio(Troupe, Apache))},
+			both("%.1f", func(s *TargetSamples) float64 { return s.Median.P99 / 1000 }),
+			both("%.1f", func(s *TargetSamples) float64 { return s.Median.ServerCPU }), both("%.0f", (*TargetSamples).errors))...)
 	}
 	_, err := b.WriteTo(w)
 	return err
 }
 
 // errors returns the total number of errors over all runs.
-func (s *Series) errors() (n float64) {
+func (s *TargetSamples) errors() (n float64) {
 	for i := range s.Samples {
 		n += float64(s.Samples[i].Errors)
 	}

@@ -17,7 +17,7 @@ func outputOf(t *testing.T, enter func() error, program string, args ...string) 
 	var out bytes.Buffer
 	cmd := exec.Command(program, args...)
 	cmd.Stdout = &out
-	child, err := subprocess.SpawnFrom(enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(enter, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ type dataset struct {
 
 func newDataset(keys *loadgen.KeyChooser, value, sessions int) *dataset {
 	d := &dataset{root: loadgen.UniqueRoot(), values: loadgen.NewValueGenerator(value), created: make([]int, sessions), keys: keys}
-	for i := range keys.N {
+	for i := range keys.NumKeys {
 		p := fmt.Sprintf("%s/k%05d", d.root, i)
 		d.paths = append(d.paths, p)
 		d.gets = append(d.gets, &wire.GetData{Path: p})
@@ -37,7 +37,7 @@ func newDataset(keys *loadgen.KeyChooser, value, sessions int) *dataset {
 }
 
 // script returns the request generator of one session for a workload.
-func (d *dataset) script(w Workload, session int) loadgen.Script {
+func (d *dataset) script(w Workload, session int) loadgen.RequestSource {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
 	get := func() wire.Request { return d.gets[d.keys.Next(rng)] }
 	set := func() wire.Request {
@@ -59,7 +59,7 @@ func (d *dataset) script(w Workload, session int) loadgen.Script {
 	case Exists:
 		return func() wire.Request { return d.exists[d.keys.Next(rng)] }
 	case GetChildren:
-		list := &wire.GetChildren{Path: d.family(), WithStat: true}
+		list := &wire.GetChildren{Path: d.listedParent(), WithStat: true}
 		return func() wire.Request { return list }
 	case Multi:
 		return func() wire.Request {
@@ -80,8 +80,8 @@ func (d *dataset) script(w Workload, session int) loadgen.Script {
 	panic("no script for workload " + string(w))
 }
 
-// family returns the znode whose children the getChildren workload lists.
-func (d *dataset) family() string { return d.root + "/family" }
+// listedParent returns the znode whose children the getChildren workload lists.
+func (d *dataset) listedParent() string { return d.root + "/family" }
 
 // parent returns the path of the znode below which a session creates its znodes.
 func (d *dataset) parent(session int) string { return d.root + "/c" + strconv.Itoa(session) }
@@ -92,7 +92,7 @@ func (d *dataset) child(session int) string {
 }
 
 // undo returns a script that deletes the znodes that a session has created, newest first.
-func (d *dataset) undo(session int) loadgen.Script {
+func (d *dataset) undo(session int) loadgen.RequestSource {
 	return func() wire.Request {
 		if d.created[session] == 0 {
 			return nil
@@ -104,7 +104,7 @@ func (d *dataset) undo(session int) loadgen.Script {
 }
 
 // setUp returns a script that creates all znodes of the dataset, parents before their children.
-func (d *dataset) setUp() loadgen.Script {
+func (d *dataset) setUp() loadgen.RequestSource {
 	rng := rand.New(rand.NewPCG(0, 1))
 	var reqs []wire.Request
 	for _, p := range d.inner() {
@@ -113,23 +113,23 @@ func (d *dataset) setUp() loadgen.Script {
 	for _, p := range d.leaves() {
 		reqs = append(reqs, loadgen.CreateRequest(p, d.values.Next(rng)))
 	}
-	return loadgen.ScriptOf(reqs)
+	return loadgen.SourceOf(reqs)
 }
 
 // tearDown returns a script that deletes the znodes that setUp creates, children first.
-func (d *dataset) tearDown() loadgen.Script {
+func (d *dataset) tearDown() loadgen.RequestSource {
 	all := append(d.inner(), d.leaves()...)
 	slices.Reverse(all)
 	var reqs []wire.Request
 	for _, p := range all {
 		reqs = append(reqs, &wire.Delete{Path: p, Version: -1})
 	}
-	return loadgen.ScriptOf(reqs)
+	return loadgen.SourceOf(reqs)
 }
 
 // inner returns the dataset's non-leaf znodes, parents first.
 func (d *dataset) inner() []string {
-	paths := []string{d.root, d.family()}
+	paths := []string{d.root, d.listedParent()}
 	for session := range d.created {
 		paths = append(paths, d.parent(session))
 	}
@@ -139,7 +139,7 @@ func (d *dataset) inner() []string {
 func (d *dataset) leaves() []string {
 	paths := slices.Clone(d.paths)
 	for i := range ceiling.NumChildren {
-		paths = append(paths, d.family()+"/"+ceiling.ChildName(i))
+		paths = append(paths, d.listedParent()+"/"+ceiling.ChildName(i))
 	}
 	return paths
 }

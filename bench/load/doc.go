@@ -9,5 +9,5 @@
 //
 //	Options -> Run -> Report -> WriteMarkdown, report.WriteJSON
 //
-// One run of a row: dataset -> scripts (one per session) -> loadgen.Run -> Sample.
+// One run of a row: dataset -> scripts (one per session) -> loadgen.Measurement -> Sample.
 package load

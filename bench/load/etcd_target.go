@@ -62,16 +62,16 @@ func (t *target) fillEtcd(ctx context.Context) error {
 	})
 }
 
-// playEtcd performs one run. Each session is a gRPC connection, with one goroutine per outstanding request. A create
+// runEtcd performs one run. Each session is a gRPC connection, with one goroutine per outstanding request. A create
 // is a put of a new key. Those keys are not deleted, because etcd would keep their revisions anyway.
-func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error) {
+func (t *target) runEtcd(ctx context.Context, r run) (sample Sample, err error) {
 	reads, _ := readShare(r.Workload)
 	rngs := make([]*rand.Rand, r.Sessions*r.Outstanding)
 	for i := range rngs {
 		rngs[i] = rand.New(rand.NewPCG(uint64(i), 0))
 	}
 	err = t.withEtcdClients(r.Sessions, func(clients []*etcd.Client) (err error) {
-		sample, err = t.playWorkers(ctx, r, len(rngs), func(ctx context.Context, i int) (time.Duration, error) {
+		sample, err = t.runWorkers(ctx, r, len(rngs), func(ctx context.Context, i int) (time.Duration, error) {
 			c, rng, begun := clients[i%len(clients)], rngs[i], time.Now()
 			key := t.data.paths[t.data.keys.Next(rng)]
 			if r.Workload == Create {

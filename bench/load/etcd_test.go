@@ -16,7 +16,7 @@ const etcdVersion = "3.4.16"
 // run without errors shows that etcd understood the requests.
 func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
 	servertest.SkipUnlessLong(t)
-	program, err := servertest.FromCondaForge("etcd", etcdVersion, "etcd")
+	program, err := servertest.InstallFromCondaForge("etcd", etcdVersion, "etcd")
 	servertest.RequireDependency(t, err)
 	bin := t.TempDir()
 	if err := os.Symlink(program, filepath.Join(bin, "etcd")); err != nil {

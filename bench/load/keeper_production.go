@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// ClickHouseProduction is the workload that RaftKeeper's authors published as that of a production ClickHouse cluster. It runs at
+// ClickHouseProduction is the workload that RaftKeeper's authors published as that of a production ClickHouseWorkloads cluster. It runs at
 // a fixed rate.
 const ClickHouseProduction Workload = "production"
 
@@ -67,7 +67,7 @@ func (t *target) fillProduction(ctx context.Context, scale float64) error {
 }
 
 // productionScript returns one session's request generator for the ClickHouseProduction workload.
-func productionScript(groups int) loadgen.Script {
+func productionScript(groups int) loadgen.RequestSource {
 	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // a random seed, so that each run creates znodes with different names
 	return func() wire.Request {
 		list := listPath(rng.IntN(groups), rng.IntN(groupLists))

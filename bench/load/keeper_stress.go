@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// stress is a workload of ClickHouse's Keeper stress test (tests/stress/keeper). Its tree is a root with the children
+// stress is a workload of ClickHouseWorkloads's Keeper stress test (tests/stress/keeper). Its tree is a root with the children
 // hot, churn and pool, and 64 children of pool.
 type stress struct {
 	get, list, create, set, multi int // relative frequencies of the request types
@@ -75,7 +75,7 @@ func one(rng *rand.Rand, of []string) string { return of[rng.IntN(len(of))] }
 
 // script returns the request generator of one session. A session deletes only znodes that it has created, so no request
 // is expected to fail.
-func (t *stressTree) script(session int) loadgen.Script {
+func (t *stressTree) script(session int) loadgen.RequestSource {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
 	read, parents, written := []string{t.hot, t.churn, t.pool}, t.pooled, t.pooled
 	if t.onlyHot {

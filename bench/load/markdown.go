@@ -24,7 +24,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 }
 
 func (r *Report) heading(b *report.Markdown) {
-	b.WriteString(r.Describe(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
+	b.WriteString(r.Summary(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
 }
 
 // Describe explains how the results were measured, for the text above the tables.
@@ -56,8 +56,8 @@ func (s *Settings) cores() string {
 	if s.CPUs > 0 {
 		text = fmt.Sprintf(" The servers of a target share %v CPUs.", s.CPUs)
 	}
-	if s.Procs > 0 {
-		text += fmt.Sprintf(" Troupe's servers use %d cores (GOMAXPROCS).", s.Procs)
+	if s.GOMAXPROCS > 0 {
+		text += fmt.Sprintf(" Troupe's servers use %d cores (GOMAXPROCS).", s.GOMAXPROCS)
 	}
 	return text
 }
@@ -84,13 +84,13 @@ func (r *Report) summary(b *report.Markdown) {
 		row := &r.Rows[i]
 		cells := []string{row.title()}
 		for _, t := range row.Targets {
-			cells = append(cells, fmt.Sprintf("%.0f", t.Median.Rate))
+			cells = append(cells, fmt.Sprintf("%.0f", t.Median.OpsPerSecond))
 		}
-		verdict := row.TargetVerdict(r.Settings.Servers)
+		verdict := row.GoalVerdict(r.Settings.Servers)
 		if r.Settings.Rate > 0 || r.Settings.BurstSeconds > 0 {
 			verdict = "" // throughput goals do not apply when an option fixes the request rate
 		}
-		cells = append(cells, report.FormatRatio(row.Ratio(Troupe, Apache)), report.FormatPercent(row.Ratio(Troupe, NoOpBaseline)), cmp.Or(verdict, "-"))
+		cells = append(cells, report.FormatRatio(row.ThroughputRatio(Troupe, Apache)), report.FormatPercent(row.ThroughputRatio(Troupe, NoOpBaseline)), cmp.Or(verdict, "-"))
 		b.Row(cells...)
 	}
 	b.WriteByte('\n')
@@ -107,7 +107,7 @@ func (r *Report) details(b *report.Markdown) {
 			if m.ServerCPU > 0 {
 				server = fmt.Sprintf("%.1f", m.ServerCPU)
 			}
-			b.Row(r.Rows[i].title(), t.Target, fmt.Sprintf("%.0f", m.Rate),
+			b.Row(r.Rows[i].title(), t.Target, fmt.Sprintf("%.0f", m.OpsPerSecond),
 				fmt.Sprintf("%.0f-%.0f", t.MinRate, t.MaxRate), fmt.Sprintf("%.0f", m.P50), fmt.Sprintf("%.0f", m.P90), fmt.Sprintf("%.0f", m.P99),
 				fmt.Sprintf("%.0f", m.P999), fmt.Sprintf("%.0f", m.Max), server, fmt.Sprintf("%.1f", m.ClientCPU), fmt.Sprintf("%.2f", m.ClientCores))
 		}
@@ -144,7 +144,7 @@ func (r *Report) slow(b *report.Markdown) {
 	}
 }
 
-func (r *Row) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Concurrency) }
+func (r *WorkloadResults) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Concurrency) }
 
 // tables writes the memory and startup results as a table, with a column for each server implementation.
 func (f *Footprint) tables(b *report.Markdown) {
@@ -162,7 +162,7 @@ func (f *Footprint) tables(b *report.Markdown) {
 	}
 	per := func(resident func(*TargetFootprint) int64) func(*TargetFootprint) string {
 		return func(t *TargetFootprint) string {
-			each := f.PerZnode(resident(t), t.EmptyRSS)
+			each := f.BytesPerZnode(resident(t), t.EmptyRSS)
 			return fmt.Sprintf("%.1f MiB, %.0f B per znode, %.0f beyond data and path", mebi(resident(t)), each,
 				each-float64(f.DataBytes)-f.PathBytes)
 		}
@@ -174,7 +174,7 @@ func (f *Footprint) tables(b *report.Markdown) {
 	filled := fmt.Sprintf("%d znodes of %d B", f.Znodes, f.DataBytes)
 	add("resident, "+filled, per(func(t *TargetFootprint) int64 { return t.FilledRSS }))
 	add("the same after a restart", per(func(t *TargetFootprint) int64 { return t.RestartedRSS }))
-	add("creates/s while filling", func(t *TargetFootprint) string { return fmt.Sprintf("%.0f", t.FillRate) })
+	add("creates/s while filling", func(t *TargetFootprint) string { return fmt.Sprintf("%.0f", t.CreatesPerSecond) })
 	add("start, empty", millis(func(t *TargetFootprint) []float64 { return t.EmptyStartMillis }))
 	add("start, "+filled, millis(func(t *TargetFootprint) []float64 { return t.CleanStartMillis }))
 	add("the same after kill -9", millis(func(t *TargetFootprint) []float64 { return t.CrashStartMillis }))

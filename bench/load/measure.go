@@ -12,10 +12,10 @@ import (
 
 // Sample holds the results of one run of a workload against one target.
 type Sample struct {
-	Seconds float64 `json:"seconds"`
-	Ops     uint64  `json:"ops"`
-	Rate    float64 `json:"rate"` // operations per second
-	// Errors counts failed requests and lost sessions. Only ClickHouse's workloads continue after an error.
+	Seconds      float64 `json:"seconds"`
+	Ops          uint64  `json:"ops"`
+	OpsPerSecond float64 `json:"rate"` // operations per second
+	// Errors counts failed requests and lost sessions. Only ClickHouseWorkloads's workloads continue after an error.
 	Errors int64 `json:"errors,omitempty"`
 	// Latency percentiles in microseconds. A latency ends when the reply's callback runs. It starts before the request
 	// is encoded or, at a fixed rate, at the request's scheduled send time.
@@ -31,8 +31,8 @@ type Sample struct {
 	LeaderCPU float64 `json:"leaderCPU"`
 	// Machine-wide counts per operation, or 0 if unavailable: bytes of loopback traffic including headers, and disk
 	// cache flushes.
-	WireBytes float64 `json:"wireBytes"`
-	Flushes   float64 `json:"flushes"`
+	NetworkBytesPerOp float64 `json:"wireBytes"`
+	DiskFlushesPerOp  float64 `json:"flushes"`
 	// ClientCores is how many cores the load generator kept busy.
 	ClientCores      float64           `json:"clientCores"`
 	SlowRequestStats *SlowRequestStats `json:"slow,omitempty"` // slow requests from the servers' logs, if Options.SlowRequestMillis is set
@@ -69,58 +69,58 @@ func (t *target) usage() (usage, error) {
 type run struct {
 	Workload
 	Concurrency
-	rate       float64       // requests per second in an open loop; 0 selects a closed loop
-	burst      time.Duration // interval between bursts; 0 for a steady load
-	lead, long time.Duration // durations of the warm-up and of the measurement
+	rate             float64       // requests per second in an open loop; 0 selects a closed loop
+	burst            time.Duration // interval between bursts; 0 for a steady load
+	warmup, duration time.Duration // durations of the warm-up and of the measurement
 }
 
 // measure performs one run against one target. It counts the operations that complete during the measurement period or,
 // in an open loop, that are scheduled in it.
 func (t *target) measure(ctx context.Context, r run) (Sample, error) {
-	if slices.Contains(ClickHouse, r.Workload) {
+	if slices.Contains(ClickHouseWorkloads, r.Workload) {
 		return t.measureClickHouse(ctx, r)
 	}
 	if r.Workload == Delete { // the delete workload needs znodes to delete
-		stock := run{Workload: Create, Concurrency: r.Concurrency, long: stockShare * r.long}
-		r.lead = 0 // skip the warm-up: creating the znodes has already warmed the servers up
-		if _, err := t.play(ctx, stock); err != nil {
+		stock := run{Workload: Create, Concurrency: r.Concurrency, duration: prefillFactor * r.duration}
+		r.warmup = 0 // skip the warm-up: creating the znodes has already warmed the servers up
+		if _, err := t.runWorkload(ctx, stock); err != nil {
 			return Sample{}, err
 		}
 	}
-	sample, err := t.play(ctx, r)
+	sample, err := t.runWorkload(ctx, r)
 	if err != nil {
 		return Sample{}, err
 	}
 	return sample, t.undo(ctx, r.Sessions)
 }
 
-// stockShare is how long the benchmark creates znodes before a delete run, as a multiple of the run's duration. The run
+// prefillFactor is how long the benchmark creates znodes before a delete run, as a multiple of the run's duration. The run
 // ends early if a session runs out of znodes to delete.
-const stockShare = 2
+const prefillFactor = 2
 
-// play performs one benchmark run. It does not delete the znodes that the run creates.
-func (t *target) play(ctx context.Context, r run) (Sample, error) {
+// runWorkload performs one benchmark run. It does not delete the znodes that the run creates.
+func (t *target) runWorkload(ctx context.Context, r run) (Sample, error) {
 	switch {
 	case t.name == Etcd:
-		return t.playEtcd(ctx, r)
+		return t.runEtcd(ctx, r)
 	case r.Workload == Connect:
-		return t.playWorkers(ctx, r, r.Sessions, t.connect)
+		return t.runWorkers(ctx, r, r.Sessions, t.connect)
 	}
-	return t.playScripts(ctx, r, nil, func(session int) loadgen.Script { return t.data.script(r.Workload, session) })
+	return t.runScripts(ctx, r, nil, func(session int) loadgen.RequestSource { return t.data.script(r.Workload, session) })
 }
 
-// playScripts performs one run, in which each session sends the requests of its script. If the error counter is not
+// runScripts performs one run, in which each session sends the requests of its script. If the error counter is not
 // nil, failed requests are counted there instead of ending the run.
-func (t *target) playScripts(ctx context.Context, r run, errors *atomic.Int64, script func(session int) loadgen.Script) (Sample, error) {
-	scripts := make([]loadgen.Script, r.Sessions)
+func (t *target) runScripts(ctx context.Context, r run, errors *atomic.Int64, script func(session int) loadgen.RequestSource) (Sample, error) {
+	scripts := make([]loadgen.RequestSource, r.Sessions)
 	for i := range scripts {
 		scripts[i] = script(i)
 	}
 	var marks []usage
-	work := loadgen.Run{Outstanding: r.Outstanding, Rate: r.rate, BurstInterval: r.burst, Warmup: r.lead, Duration: r.long, Errors: errors}
+	work := loadgen.Measurement{Outstanding: r.Outstanding, Rate: r.rate, BurstInterval: r.burst, Warmup: r.warmup, Duration: r.duration, ErrorCount: errors}
 	all, err := work.Measure(ctx, t.options(), t.addrs, scripts, func() (time.Time, error) {
 		if len(marks) == 0 {
-			t.leader = t.leads(ctx)
+			t.leader = t.leaderIndex(ctx)
 		}
 		u, err := t.usage()
 		marks = append(marks, u)
@@ -138,17 +138,17 @@ func newSample(l loadgen.Latencies, before, after usage) Sample {
 	ops := l.TotalCount()
 	each := float64(max(ops, 1))
 	return Sample{
-		Seconds: seconds, Ops: uint64(ops), Rate: float64(ops) / seconds,
+		Seconds: seconds, Ops: uint64(ops), OpsPerSecond: float64(ops) / seconds,
 		P50: l.PercentileMicros(50), P90: l.PercentileMicros(90), P99: l.PercentileMicros(99), P999: l.PercentileMicros(99.9), Max: l.PercentileMicros(100),
 		ServerCPU: report.Micros(after.server-before.server) / each, LeaderCPU: report.Micros(after.leader-before.leader) / each,
-		WireBytes: float64(after.wire-before.wire) / each, Flushes: float64(after.flushes-before.flushes) / each,
+		NetworkBytesPerOp: float64(after.wire-before.wire) / each, DiskFlushesPerOp: float64(after.flushes-before.flushes) / each,
 		ClientCPU: report.Micros(client) / each, ClientCores: client.Seconds() / seconds,
 	}
 }
 
 // undo deletes the znodes that a run has created, so that every run finds the same tree.
 func (t *target) undo(ctx context.Context, sessions int) error {
-	var scripts []loadgen.Script
+	var scripts []loadgen.RequestSource
 	for i := range sessions {
 		if t.data.created[i] > 0 {
 			scripts = append(scripts, t.data.undo(i))

@@ -12,8 +12,8 @@ import (
 	"troupe/wire/client"
 )
 
-// BaselineCommand is the subcommand of "troupe bench" that runs the no-op baseline server.
-const BaselineCommand = "ceiling-server"
+// NoOpServerCommand is the subcommand of "troupe bench" that runs the no-op baseline server.
+const NoOpServerCommand = "ceiling-server"
 
 // Options configure the load benchmark.
 type Options struct {
@@ -24,23 +24,23 @@ type Options struct {
 	Servers int
 	// ExternalServers lists running servers, as host:port,host:port, to benchmark instead of Targets.
 	ExternalServers string
-	// Client has the TLS settings and credentials for the servers in ExternalServers.
-	Client            client.Options
-	Workloads         []Workload
-	ConcurrencyLevels []Concurrency
-	Duration          time.Duration // measured duration of a run
-	Warmup            time.Duration // unmeasured time at the start of a run
-	InitialWarmup     time.Duration // warm-up of each target before its first measurement
-	SettleTimeout     time.Duration // maximum wait for the servers to become idle before a run; twice this for memory to stabilize
-	ValueBytes        int           // bytes of data per znode
-	Keys              int           // number of znodes from which the get and set workloads choose
-	ZipfExponent      float64       // exponent of the Zipf distribution by which znodes are chosen; 0 is uniform
-	Rate              float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
-	ProductionScale   float64       // size and rate of the ClickHouseProduction workload, relative to the original
-	BurstInterval     time.Duration // interval at which all sessions send at once; 0 for a steady load
-	Znodes            int           // tree size for the memory and startup benchmarks; 0 skips them
-	TLS               bool          // clients use TLS, which the no-op baseline server does not support
-	GOMAXPROCS        int           // GOMAXPROCS of a troupe server; 0 is all cores
+	// ClientOptions has the TLS settings and credentials for the servers in ExternalServers.
+	ClientOptions             client.Options
+	Workloads                 []Workload
+	ConcurrencyLevels         []Concurrency
+	Duration                  time.Duration // measured duration of a run
+	Warmup                    time.Duration // unmeasured time at the start of a run
+	InitialWarmup             time.Duration // warm-up of each target before its first measurement
+	IdleWaitTimeout           time.Duration // maximum wait for the servers to become idle before a run; twice this for memory to stabilize
+	ValueBytes                int           // bytes of data per znode
+	Keys                      int           // number of znodes from which the get and set workloads choose
+	ZipfExponent              float64       // exponent of the Zipf distribution by which znodes are chosen; 0 is uniform
+	Rate                      float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
+	ClickHouseProductionScale float64       // size and rate of the ClickHouseProduction workload, relative to the original
+	BurstInterval             time.Duration // interval at which all sessions send at once; 0 for a steady load
+	Znodes                    int           // tree size for the memory and startup benchmarks; 0 skips them
+	TLS                       bool          // clients use TLS, which the no-op baseline server does not support
+	GOMAXPROCS                int           // GOMAXPROCS of a troupe server; 0 is all cores
 	// CPUs limits each target's servers. A whole number pins them to the first CPUs, and the load generator to the
 	// rest; a fraction is a cgroup quota; 0 is no limit.
 	CPUs              float64
@@ -53,7 +53,7 @@ func Defaults() Options {
 	return Options{
 		Options: runner.Defaults(Targets, 5), Workloads: slices.Clone(Workloads), ConcurrencyLevels: slices.Clone(ConcurrencyLevels),
 		Servers: 1, Duration: 3 * time.Second, Warmup: 500 * time.Millisecond, InitialWarmup: 12 * time.Second,
-		SettleTimeout: 10 * time.Second, ValueBytes: 1024, Keys: 1000, Znodes: 200000,
+		IdleWaitTimeout: 10 * time.Second, ValueBytes: 1024, Keys: 1000, Znodes: 200000,
 	}
 }
 
@@ -91,7 +91,7 @@ func (o *Options) check() error {
 	if o.BurstInterval < 0 || o.BurstInterval > 0 && o.Rate > 0 {
 		wrong = append(wrong, errors.New("the time between bursts must not be negative, and a rate is for a steady load"))
 	}
-	if o.Duration <= 0 || o.Warmup < 0 || o.InitialWarmup < 0 || o.SettleTimeout < 0 {
+	if o.Duration <= 0 || o.Warmup < 0 || o.InitialWarmup < 0 || o.IdleWaitTimeout < 0 {
 		wrong = append(wrong, errors.New("the length of a run must be positive, other times not negative"))
 	}
 	if o.TLS && (o.ExternalServers != "" || slices.Contains(o.Targets, NoOpBaseline)) {

@@ -8,15 +8,15 @@ import (
 )
 
 // rowOf returns a report row in which each target has one sample for each of its given rates.
-func rowOf(rates map[string][]float64) Row {
-	row := Row{Workload: Set, Concurrency: Concurrency{1, 1}}
+func rowOf(rates map[string][]float64) WorkloadResults {
+	row := WorkloadResults{Workload: Set, Concurrency: Concurrency{1, 1}}
 	for _, name := range []string{Troupe, Apache, NoOpBaseline} {
 		if rates[name] == nil {
 			continue
 		}
-		s := Series{Target: name}
+		s := TargetSamples{Target: name}
 		for _, r := range rates[name] {
-			s.Samples = append(s.Samples, Sample{Rate: r})
+			s.Samples = append(s.Samples, Sample{OpsPerSecond: r})
 		}
 		s.summarize()
 		row.Targets = append(row.Targets, s)
@@ -39,26 +39,26 @@ func TestRow_ThroughputGoalIsRelativeToApacheOrNoOpBaseline(t *testing.T) {
 		"alone":                        {map[string][]float64{Troupe: {79}}, 1, 0, ""},
 	} {
 		row := rowOf(c.rates)
-		if ratio, verdict := row.Ratio(Troupe, Apache), row.TargetVerdict(c.servers); ratio != c.ratio || verdict != c.verdict {
+		if ratio, verdict := row.ThroughputRatio(Troupe, Apache), row.GoalVerdict(c.servers); ratio != c.ratio || verdict != c.verdict {
 			t.Errorf("%s: got %v, %q; want the ratio and verdict of the test case", name, ratio, verdict)
 		}
 	}
 	row := rowOf(map[string][]float64{Troupe: {100}, Apache: {99}})
 	row.Workload = Exists
-	if verdict := row.TargetVerdict(1); verdict != "1 times Apache's" {
+	if verdict := row.GoalVerdict(1); verdict != "1 times Apache's" {
 		t.Errorf("verdict for a workload without its own goal = %s, want 1 times Apache's", verdict)
 	}
 }
 
 func TestSeries_SummarizeTakesMedians(t *testing.T) {
 	s := rowOf(map[string][]float64{Troupe: {5, 3, 3.5, 2.75, 9, 9.25}}).Targets[0]
-	if s.Median.Rate != 4.25 || s.MinRate != 2.75 || s.MaxRate != 9.25 {
+	if s.Median.OpsPerSecond != 4.25 || s.MinRate != 2.75 || s.MaxRate != 9.25 {
 		t.Errorf("got %+v; want median 4.25, minimum 2.75, maximum 9.25", s)
 	}
 }
 
 func TestReport_RendersAsMarkdown(t *testing.T) {
-	r := Report{Settings: Settings{Servers: 1}, Rows: []Row{rowOf(map[string][]float64{Troupe: {150}, Apache: {100}, NoOpBaseline: {200}})},
+	r := Report{Settings: Settings{Servers: 1}, Rows: []WorkloadResults{rowOf(map[string][]float64{Troupe: {150}, Apache: {100}, NoOpBaseline: {200}})},
 		Footprint: &Footprint{Znodes: 1000, DataBytes: 100, PathBytes: 20,
 			Targets: []TargetFootprint{{Target: Troupe, EmptyRSS: 1 << 20, FilledRSS: 1<<20 + 500000, EmptyStartMillis: []float64{3, 1, 2}}}}}
 	var b bytes.Buffer

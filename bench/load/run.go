@@ -66,7 +66,7 @@ func (t *target) describe(ctx context.Context, m *report.Machine) error {
 }
 
 // rates starts the targets, and measures every workload at every concurrency level. It returns one row for each.
-func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err error) {
+func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []WorkloadResults, err error) {
 	targets, err := o.startAll(ctx)
 	defer func() {
 		for _, t := range targets {
@@ -99,7 +99,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 // startAll starts the targets. If one fails to start, it returns the error together with the targets that already run.
 func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 	if o.ExternalServers != "" {
-		return []*target{{name: ExternalTarget, addrs: strings.Split(o.ExternalServers, ","), client: o.Client, stop: func() error { return nil }}}, nil
+		return []*target{{name: ExternalTarget, addrs: strings.Split(o.ExternalServers, ","), client: o.ClientOptions, stop: func() error { return nil }}}, nil
 	}
 	var targets []*target
 	for _, name := range o.Targets {
@@ -112,8 +112,8 @@ func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 	return targets, nil
 }
 
-// warmShape is the concurrency of the warm-up load.
-var warmShape = Concurrency{10, 40}
+// warmupConcurrency is the concurrency of the warm-up load.
+var warmupConcurrency = Concurrency{10, 40}
 
 // maxNativeWarmup caps the warm-up of targets that have no JIT compiler.
 const maxNativeWarmup = 2 * time.Second
@@ -124,7 +124,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	if err := o.Progressf("%s at %s: warming up", t.name, strings.Join(t.addrs, ",")); err != nil {
 		return err
 	}
-	sessions := warmShape.Sessions
+	sessions := warmupConcurrency.Sessions
 	for _, s := range o.ConcurrencyLevels {
 		sessions = max(sessions, s.Sessions)
 	}
@@ -141,11 +141,11 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 		if share == 0 || w == ClickHouseProduction { // the large production tree would slow down other workloads
 			continue
 		}
-		if _, err := t.measure(ctx, run{Workload: w, Concurrency: warmShape, lead: share / 2, long: share / 2}); err != nil {
+		if _, err := t.measure(ctx, run{Workload: w, Concurrency: warmupConcurrency, warmup: share / 2, duration: share / 2}); err != nil {
 			return err
 		}
 	}
-	_, err := t.slow() // discard slow requests from the warm-up
+	_, err := t.slowRequests() // discard slow requests from the warm-up
 	return err
 }
 
@@ -161,23 +161,23 @@ func (t *target) fill(ctx context.Context, workloads []Workload) error {
 }
 
 // row measures one workload at one concurrency, alternating between the targets (A B B A).
-func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Concurrency) (Row, error) {
+func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Concurrency) (WorkloadResults, error) {
 	rate := o.Rate
 	if w == ClickHouseProduction {
-		shape, rate = productionShape(o.ProductionScale)
+		shape, rate = productionShape(o.ClickHouseProductionScale)
 		for _, t := range targets {
-			if err := t.fillProduction(ctx, o.ProductionScale); err != nil {
-				return Row{}, fmt.Errorf("%s, %s: %w", w, t.name, t.explain(err))
+			if err := t.fillProduction(ctx, o.ClickHouseProductionScale); err != nil {
+				return WorkloadResults{}, fmt.Errorf("%s, %s: %w", w, t.name, t.explain(err))
 			}
 		}
 	}
-	row := Row{Workload: w, Concurrency: shape}
+	row := WorkloadResults{Workload: w, Concurrency: shape}
 	for _, t := range targets {
-		row.Targets = append(row.Targets, Series{Target: t.name})
+		row.Targets = append(row.Targets, TargetSamples{Target: t.name})
 	}
-	err := o.Interleave(len(targets), func(_, i int) error {
+	err := o.AlternateTargets(len(targets), func(_, i int) error {
 		t := targets[i]
-		if err := awaitIdle(ctx, targets, 100*time.Millisecond, o.SettleTimeout); err != nil {
+		if err := awaitIdle(ctx, targets, 100*time.Millisecond, o.IdleWaitTimeout); err != nil {
 			return err
 		}
 		sample, err := t.measure(ctx, run{w, shape, rate, o.BurstInterval, o.Warmup, o.Duration})
@@ -185,13 +185,13 @@ func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape 
 			return fmt.Errorf("%s, %s, %s: %w", w, shape, t.name, t.explain(err))
 		}
 		if o.SlowRequestMillis > 0 {
-			if sample.SlowRequestStats, err = t.slow(); err != nil {
+			if sample.SlowRequestStats, err = t.slowRequests(); err != nil {
 				return err
 			}
 		}
 		row.Targets[i].Samples = append(row.Targets[i].Samples, sample)
 		if err := o.Progressf("%-6s %-28s %-9s %9.0f/s  p50 %7.0f us  p99 %7.0f us  p99.9 %7.0f us  longest %7.0f us  server %6.1f us/op",
-			w, shape, t.name, sample.Rate, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU); err != nil {
+			w, shape, t.name, sample.OpsPerSecond, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU); err != nil {
 			return err
 		}
 		if s := sample.SlowRequestStats; s != nil {

@@ -54,16 +54,16 @@ func (s *SlowRequestStats) String() string {
 	return text
 }
 
-// slow returns the statistics of the slow requests that the servers have logged since the last call; nil if there are
+// slowRequests returns the statistics of the slow requests that the servers have logged since the last call; nil if there are
 // none.
-func (t *target) slow() (*SlowRequestStats, error) {
-	if len(t.told) == 0 {
-		t.told = make([]int64, len(t.servers))
+func (t *target) slowRequests() (*SlowRequestStats, error) {
+	if len(t.logOffsets) == 0 {
+		t.logOffsets = make([]int64, len(t.servers))
 	}
 	found := &SlowRequestStats{}
 	for i, s := range t.servers {
-		n, err := found.read(s.LogPath, t.told[i])
-		if t.told[i] += n; err != nil {
+		n, err := found.read(s.LogPath, t.logOffsets[i])
+		if t.logOffsets[i] += n; err != nil {
 			return nil, err
 		}
 	}

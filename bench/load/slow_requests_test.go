@@ -31,7 +31,7 @@ func TestTarget_ReadsNewSlowRequestsFromTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		s, err := target.slow()
+		s, err := target.slowRequests()
 		if s != nil {
 			got = s.String()
 		}
@@ -46,7 +46,7 @@ func TestReport_MarkdownListsSlowRequests(t *testing.T) {
 	for i := range 2 {
 		row.Targets[0].Samples[i].SlowRequestStats = &SlowRequestStats{Requests: 2, StageMillis: map[string]float64{"until logged": 30, "until answered": 10}}
 	}
-	r := Report{Settings: Settings{Servers: 1}, Rows: []Row{row}}
+	r := Report{Settings: Settings{Servers: 1}, Rows: []WorkloadResults{row}}
 	var b strings.Builder
 	if err := r.WriteMarkdown(&b); err != nil {
 		t.Fatal(err)

@@ -41,8 +41,8 @@ var all = []load.Workload{load.Connect, load.Get, load.Set, load.Create, load.De
 // brief returns the options of the shortest run that covers every feature.
 func brief(t *testing.T, targets ...string) load.Options {
 	o := load.Defaults()
-	o.Targets, o.HelperBinary, o.Dir = targets, os.Args[0], t.TempDir()
-	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.SettleTimeout = 2, 5*time.Millisecond, 0, 0, 0
+	o.Targets, o.ChildProcessBinary, o.Dir = targets, os.Args[0], t.TempDir()
+	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.IdleWaitTimeout = 2, 5*time.Millisecond, 0, 0, 0
 	o.ConcurrencyLevels = []load.Concurrency{{1, 1}, {3, 5}}
 	o.Keys, o.Znodes, o.JVMHeap = 20, 200, "128m"
 	return o
@@ -66,7 +66,7 @@ func TestRun_MeasuresEveryWorkload(t *testing.T) {
 		t.Fatalf("footprint %+v; want one target and paths of at least 10 bytes", f)
 	}
 	for _, of := range f.Targets {
-		if of.EmptyRSS <= 0 || of.FilledRSS <= 0 || of.RestartedRSS <= 0 || of.FillRate <= 0 ||
+		if of.EmptyRSS <= 0 || of.FilledRSS <= 0 || of.RestartedRSS <= 0 || of.CreatesPerSecond <= 0 ||
 			len(of.EmptyStartMillis) != o.Rounds || len(of.CleanStartMillis) != o.Rounds || len(of.CrashStartMillis) != o.Rounds {
 			t.Errorf("footprint %+v; want memory results and one startup time per round", of)
 		}
@@ -86,12 +86,12 @@ func checkRows(t *testing.T, report *load.Report, o load.Options) {
 		for _, s := range row.Targets {
 			m := s.Median
 			if len(s.Samples) != o.Rounds || m.Seconds <= 0 || m.P99 < m.P50 || m.Max < m.P99 ||
-				s.MinRate > m.Rate || s.MaxRate < m.Rate || m.LeaderCPU != 0 {
+				s.MinRate > m.OpsPerSecond || s.MaxRate < m.OpsPerSecond || m.LeaderCPU != 0 {
 				t.Errorf("%s %s: %+v; want consistent statistics", row.Workload, row.Concurrency, s)
 			}
 			// On a busy machine, one short run may complete no operation, so only the total over all runs must be
 			// positive.
-			if total += m.Ops; m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.Rate <= 0) {
+			if total += m.Ops; m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.OpsPerSecond <= 0) {
 				t.Errorf("%s %s: %+v; want positive latency, CPU time and rate", row.Workload, row.Concurrency, s)
 			}
 		}
@@ -170,8 +170,8 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe)
-	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), load.ClickHouse, []load.Concurrency{{Sessions: 6, Outstanding: 2}}
-	o.Rounds, o.Duration, o.ProductionScale, o.Znodes = 1, 50*time.Millisecond, 0.005, 0
+	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), load.ClickHouseWorkloads, []load.Concurrency{{Sessions: 6, Outstanding: 2}}
+	o.Rounds, o.Duration, o.ClickHouseProductionScale, o.Znodes = 1, 50*time.Millisecond, 0.005, 0
 	report, err := load.RunClickHouse(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
@@ -181,7 +181,7 @@ func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 	if err := report.WriteMarkdown(&table); err != nil {
 		t.Fatal(err)
 	}
-	for _, w := range load.ClickHouse {
+	for _, w := range load.ClickHouseWorkloads {
 		if !regexp.MustCompile(`(?m)^\| ` + string(w) + ` \|.* \| 0 \| - \|$`).MatchString(table.String()) {
 			t.Errorf("want a line for %s with 0 errors in\n%s", w, &table)
 		}

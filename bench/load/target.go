@@ -44,10 +44,10 @@ type target struct {
 	groups int            // number of znode groups of the ClickHouseProduction workload that exist
 	client client.Options // TLS settings and credentials
 
-	servers []*servers.Server // only for Troupe and Apache
-	leader  int               // index of the ensemble's leader in pids; -1 if there is none
-	told    []int64           // per server, the log offset up to which slow requests have been read
-	dir     string            // holds the servers' data
+	servers    []*servers.Server // only for Troupe and Apache
+	leader     int               // index of the ensemble's leader in pids; -1 if there is none
+	logOffsets []int64           // per server, the log offset up to which slow requests have been read
+	dir        string            // holds the servers' data
 }
 
 // startTarget starts the named target, with its data below dir.
@@ -55,7 +55,7 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	dir = filepath.Join(dir, name)
 	switch name {
 	case NoOpBaseline:
-		return startCeiling(dir, o)
+		return startNoOpTarget(dir, o)
 	case Etcd:
 		return startEtcd(ctx, dir, o)
 	}
@@ -94,18 +94,18 @@ func (o *Options) spec(name, dir string) servers.ServerSpec {
 	return s
 }
 
-// StartBaseline starts the no-op baseline for an ensemble of the given size, and returns its client address. self is
+// StartNoOpServer starts the no-op baseline for an ensemble of the given size, and returns its client address. self is
 // the binary to run, as in Options.HelperBinary. The last argument is the data size of each read reply, in bytes.
-func StartBaseline(dir, self string, servers, value int) (addr string, stop func() error, err error) {
-	t, err := startCeiling(dir, &Options{Options: runner.Options{HelperBinary: self}, Servers: servers, ValueBytes: value})
+func StartNoOpServer(dir, self string, size, valueBytes int) (addr string, stop func() error, err error) {
+	t, err := startNoOpTarget(dir, &Options{Options: runner.Options{ChildProcessBinary: self}, Servers: size, ValueBytes: valueBytes})
 	if err != nil {
 		return "", nil, err
 	}
 	return t.addrs[0], t.stop, nil
 }
 
-// startCeiling starts the baseline's replicas, and then the server that all sessions use.
-func startCeiling(dir string, o *Options) (*target, error) {
+// startNoOpTarget starts the baseline's replicas, and then the server that all sessions use.
+func startNoOpTarget(dir string, o *Options) (*target, error) {
 	t := &target{name: NoOpBaseline, dir: dir}
 	var children []*subprocess.Child
 	t.stop = func() error {
@@ -123,7 +123,7 @@ func startCeiling(dir string, o *Options) (*target, error) {
 		} else if len(peers) > 0 {
 			args = append(args, "--peers", strings.Join(peers, ","))
 		}
-		child, addr, err := spawnCeiling(filepath.Join(dir, strconv.Itoa(i)), o, args)
+		child, addr, err := spawnNoOpServer(filepath.Join(dir, strconv.Itoa(i)), o, args)
 		if err != nil {
 			return nil, errors.Join(err, t.stop())
 		}
@@ -133,8 +133,8 @@ func startCeiling(dir string, o *Options) (*target, error) {
 	return t, nil
 }
 
-// spawnCeiling starts one process of the no-op baseline, and reads its address from the first line of its output.
-func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, string, error) {
+// spawnNoOpServer starts one process of the no-op baseline, and reads its address from the first line of its output.
+func spawnNoOpServer(dir string, o *Options, args []string) (*subprocess.Child, string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, "", err
 	}
@@ -143,9 +143,9 @@ func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, str
 		return nil, "", err
 	}
 	defer read.Close()
-	cmd := exec.Command(o.HelperBinary, append([]string{"bench", BaselineCommand, "--dir", dir}, args...)...)
+	cmd := exec.Command(o.ChildProcessBinary, append([]string{"bench", NoOpServerCommand, "--dir", dir}, args...)...)
 	cmd.Stdout, cmd.Stderr = write, os.Stderr
-	child, err := subprocess.SpawnFrom(o.enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(o.enter, cmd)
 	write.Close() // the child has a descriptor of its own
 	if err != nil {
 		return nil, "", fmt.Errorf("start ceiling: %w", err)
@@ -177,8 +177,8 @@ func (t *target) explain(err error) error {
 	return err
 }
 
-// leads returns the index of the ensemble's leader, or -1 if there is none.
-func (t *target) leads(ctx context.Context) int {
+// leaderIndex returns the index of the ensemble's leader, or -1 if there is none.
+func (t *target) leaderIndex(ctx context.Context) int {
 	if len(t.servers) < 2 {
 		return -1
 	}

@@ -10,13 +10,13 @@ import (
 	"troupe/wire/client"
 )
 
-// playWorkers performs one run in which n goroutines each repeat a blocking operation. The operation returns its latency.
-func (t *target) playWorkers(ctx context.Context, r run, n int, operation func(ctx context.Context, worker int) (time.Duration, error)) (Sample, error) {
+// runWorkers performs one run in which n goroutines each repeat a blocking operation. The operation returns its latency.
+func (t *target) runWorkers(ctx context.Context, r run, n int, operation func(ctx context.Context, worker int) (time.Duration, error)) (Sample, error) {
 	all := make([]loadgen.Latencies, n)
 	for i := range all {
 		all[i] = loadgen.NewLatencies()
 	}
-	start := time.Now().Add(r.lead)
+	start := time.Now().Add(r.warmup)
 	workers := loadgen.StartWorkers(ctx, n, func(ctx context.Context, i int) error {
 		latency, err := operation(ctx, i)
 		if err == nil && time.Now().After(start) {
@@ -24,11 +24,11 @@ func (t *target) playWorkers(ctx context.Context, r run, n int, operation func(c
 		}
 		return err
 	})
-	t.leader = t.leads(ctx)
+	t.leader = t.leaderIndex(ctx)
 	// Sleep fails only if a worker has failed or the context has ended, and Stop returns that error.
 	_ = servers.Sleep(workers, time.Until(start))
 	before, err := t.usage()
-	_ = servers.Sleep(workers, time.Until(start.Add(r.long)))
+	_ = servers.Sleep(workers, time.Until(start.Add(r.duration)))
 	if err = errors.Join(err, workers.Stop()); err != nil {
 		return Sample{}, err
 	}

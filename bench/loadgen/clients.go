@@ -1,6 +1,6 @@
 // Package loadgen is the load generator of all benchmarks.
 //
-//	OpenAll, Connect, CloseAll, RequestAll  open and close many clients, spread over the servers
+//	OpenAll, Connect, CloseAll, SendOnAll  open and close many clients, spread over the servers
 //	Measure, Execute                        sessions that send scripts of requests, each with several outstanding
 //	StartWorkers, WorkerGroup               clients that repeat a function, which may send several requests
 //	KeyChooser, ValueGenerator              the znodes and the data that requests use
@@ -75,8 +75,8 @@ func parallel(n int, do func(i int)) {
 	all.Wait()
 }
 
-// RequestAll sends a request on every connection and waits for all replies.
-func RequestAll(ctx context.Context, conns []*client.Conn, request func(i int) wire.Request) error {
+// SendOnAll sends a request on every connection and waits for all replies.
+func SendOnAll(ctx context.Context, conns []*client.Conn, request func(i int) wire.Request) error {
 	replies := make(chan error, len(conns))
 	for i, c := range conns {
 		if err := c.Go(request(i), func(r client.Reply) { replies <- r.Err() }); err != nil {

@@ -8,7 +8,7 @@ import (
 
 // KeyChooser draws random key indexes, counted from 0. All sessions may share it, each with its own random source.
 type KeyChooser struct {
-	N int
+	NumKeys int
 	// upTo[i] is the chance that a key is at most i; nil if all keys have the same chance.
 	upTo []float64
 }
@@ -16,7 +16,7 @@ type KeyChooser struct {
 // NewKeyChooser returns a chooser among n keys. Key i is drawn with a probability proportional to 1/(i+1)^skew (Zipf's
 // law); a skew of 0 gives a uniform distribution.
 func NewKeyChooser(n int, skew float64) *KeyChooser {
-	k := &KeyChooser{N: n}
+	k := &KeyChooser{NumKeys: n}
 	if skew == 0 {
 		return k
 	}
@@ -34,7 +34,7 @@ func NewKeyChooser(n int, skew float64) *KeyChooser {
 // Next draws a key.
 func (k *KeyChooser) Next(rng *rand.Rand) int {
 	if k.upTo == nil {
-		return rng.IntN(k.N)
+		return rng.IntN(k.NumKeys)
 	}
-	return min(sort.SearchFloat64s(k.upTo, rng.Float64()), k.N-1)
+	return min(sort.SearchFloat64s(k.upTo, rng.Float64()), k.NumKeys-1)
 }

@@ -11,9 +11,9 @@ import (
 	"troupe/wire/client"
 )
 
-// ManyChildrenParent is the parent of every fifth znode of a LargeTree. The other znodes are spread over directories
+// WideParentPath is the parent of every fifth znode of a LargeTree. The other znodes are spread over directories
 // with perDirectory children each.
-const ManyChildrenParent = "/large-wide"
+const WideParentPath = "/large-wide"
 
 const (
 	directories  = "/large"
@@ -29,13 +29,15 @@ type LargeTree struct {
 }
 
 // NewLargeTree returns an empty tree. The argument is the data size of each znode, in bytes.
-func NewLargeTree(value int) *LargeTree { return &LargeTree{ValueGenerator: NewValueGenerator(value)} }
+func NewLargeTree(valueBytes int) *LargeTree {
+	return &LargeTree{ValueGenerator: NewValueGenerator(valueBytes)}
+}
 
 // Len returns the number of znodes.
 func (t *LargeTree) Len() int { return t.has }
 
-// Set returns a request that sets znode i.
-func (t *LargeTree) Set(i int, rng *rand.Rand) wire.Request {
+// SetDataRequest returns a request that sets znode i.
+func (t *LargeTree) SetDataRequest(i int, rng *rand.Rand) wire.Request {
 	return &wire.SetData{Path: largePath(i), Data: t.Next(rng), Version: -1}
 }
 
@@ -44,7 +46,7 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 	from, rng := t.has, rand.New(rand.NewPCG(uint64(n), 1))
 	t.has = max(t.has, n)
 	return ExecuteInMultis(ctx, addr, func(yield func(wire.Request) bool) {
-		if from == 0 && !(yield(CreateRequest(directories, nil)) && yield(CreateRequest(ManyChildrenParent, nil))) {
+		if from == 0 && !(yield(CreateRequest(directories, nil)) && yield(CreateRequest(WideParentPath, nil))) {
 			return
 		}
 		for _, wide := range []bool{false, true} {
@@ -70,7 +72,7 @@ func (t *LargeTree) GrowOffline(n int) iter.Seq2[string, []byte] {
 	t.has = n
 	return func(yield func(string, []byte) bool) {
 		rng := rand.New(rand.NewPCG(uint64(n), 1))
-		more := yield(directories, nil) && yield(ManyChildrenParent, nil)
+		more := yield(directories, nil) && yield(WideParentPath, nil)
 		for i := 0; i < n && more; i += wideEvery {
 			more = yield(largePath(i), t.Next(rng))
 		}
@@ -85,12 +87,12 @@ func (t *LargeTree) GrowOffline(n int) iter.Seq2[string, []byte] {
 	}
 }
 
-// narrowIndex returns the position of znode i among the znodes that are not children of ManyChildrenParent.
+// narrowIndex returns the position of znode i among the znodes that are not children of WideParentPath.
 func narrowIndex(i int) int { return i - i/wideEvery - 1 }
 
 func largePath(i int) string {
 	if i%wideEvery == 0 {
-		return ManyChildrenParent + "/" + strconv.Itoa(1e9+i)
+		return WideParentPath + "/" + strconv.Itoa(1e9+i)
 	}
 	return directories + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
 }

@@ -9,21 +9,21 @@ import (
 	"troupe/wire/client"
 )
 
-// pace is a session's schedule in an open loop: requests are due at fixed times, whether or not earlier ones have been
+// sendSchedule is a session's schedule in an open loop: requests are due at fixed times, whether or not earlier ones have been
 // answered. A due request waits for a free slot, and its latency counts from when it was due, which avoids coordinated
 // omission.
-type pace struct {
+type sendSchedule struct {
 	every time.Duration // interval between due times
 	at    int           // number of requests that become due at each scheduled time
 
-	mu     sync.Mutex // guards the fields below and the session's script
-	due    time.Time  // when the first request that has not been sent was due
-	sent   int        // number of requests that have been sent
-	owed   int        // number of requests that are due and not sent
-	idle   []*slot    // request slots that have no request in flight
-	slots  int        // total number of request slots, which is the maximum in flight
-	closed bool       // no more requests become due
-	ended  bool       // the session's end has been sent to workers.ended
+	mu      sync.Mutex // guards the fields below and the session's script
+	due     time.Time  // when the first request that has not been sent was due
+	sent    int        // number of requests that have been sent
+	overdue int        // number of requests that are due and not sent
+	idle    []*slot    // request slots that have no request in flight
+	slots   int        // total number of request slots, which is the maximum in flight
+	closed  bool       // no more requests become due
+	ended   bool       // the session's end has been sent to workers.ended
 }
 
 // pacer controls the goroutine that schedules the requests of an open loop, round robin over the sessions.
@@ -40,7 +40,7 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 	interval := time.Duration(float64(time.Second) / rate)
 	start := time.Now()
 	for i, s := range c.sessions {
-		s.schedule(&pace{due: start.Add(time.Duration(i) * interval), every: time.Duration(len(c.sessions)) * interval, at: 1, slots: outstanding})
+		s.schedule(&sendSchedule{due: start.Add(time.Duration(i) * interval), every: time.Duration(len(c.sessions)) * interval, at: 1, slots: outstanding})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
 	go c.keepTime(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })
@@ -50,7 +50,7 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 func (c *workers) beginBursts(interval time.Duration, requests int) {
 	start := time.Now()
 	for _, s := range c.sessions {
-		s.schedule(&pace{due: start, every: interval, at: requests, slots: requests})
+		s.schedule(&sendSchedule{due: start, every: interval, at: requests, slots: requests})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
 	go c.keepTime(start, interval, func(int) {
@@ -62,8 +62,8 @@ func (c *workers) beginBursts(interval time.Duration, requests int) {
 	})
 }
 
-func (s *session) schedule(p *pace) {
-	s.pace = p
+func (s *session) schedule(p *sendSchedule) {
+	s.openLoop = p
 	for range p.slots {
 		p.idle = append(p.idle, newPacedSlot(s))
 	}
@@ -99,20 +99,20 @@ func (c *workers) stop() {
 	<-c.pacer.done
 	c.pacer = nil
 	for _, s := range c.sessions {
-		s.advance(func(p *pace) { p.closed = true })
+		s.advance(func(p *sendSchedule) { p.closed = true })
 	}
 }
 
 // tick makes the session's next request due.
-func (s *session) tick() { s.advance(func(p *pace) { p.owed++ }) }
+func (s *session) tick() { s.advance(func(p *sendSchedule) { p.overdue++ }) }
 
 // advance updates the schedule, and then sends a request or reports the session's end if that has become possible.
-func (s *session) advance(change func(*pace)) {
-	s.pace.mu.Lock()
-	change(s.pace)
+func (s *session) advance(change func(*sendSchedule)) {
+	s.openLoop.mu.Lock()
+	change(s.openLoop)
 	slot, req := s.take()
 	over := s.over()
-	s.pace.mu.Unlock()
+	s.openLoop.mu.Unlock()
 	if over {
 		s.workers.ended <- nil
 	}
@@ -127,13 +127,13 @@ func (s *session) advance(change func(*pace)) {
 // take returns the session's next due request, and a free slot to send it in. It returns nil if no request is due or no
 // slot is free.
 func (s *session) take() (*slot, wire.Request) {
-	p := s.pace
-	if p.owed == 0 || len(p.idle) == 0 || p.ended {
+	p := s.openLoop
+	if p.overdue == 0 || len(p.idle) == 0 || p.ended {
 		return nil, nil
 	}
 	req := s.next()
 	if req == nil {
-		p.owed, p.closed = 0, true
+		p.overdue, p.closed = 0, true
 		return nil, nil
 	}
 	last := len(p.idle) - 1
@@ -143,14 +143,14 @@ func (s *session) take() (*slot, wire.Request) {
 	if p.sent++; p.sent%p.at == 0 {
 		p.due = p.due.Add(p.every)
 	}
-	p.owed--
+	p.overdue--
 	return slot, req
 }
 
 // over reports, exactly once, that the session has ended: nothing is outstanding or due, and nothing will be.
 func (s *session) over() bool {
-	p := s.pace
-	if p.ended || !p.closed || p.owed > 0 || len(p.idle) < p.slots {
+	p := s.openLoop
+	if p.ended || !p.closed || p.overdue > 0 || len(p.idle) < p.slots {
 		return false
 	}
 	p.ended = true
@@ -159,10 +159,10 @@ func (s *session) over() bool {
 
 // fail ends the session with an error, unless it has ended already.
 func (s *session) fail(err error) {
-	s.pace.mu.Lock()
-	ended := s.pace.ended
-	s.pace.ended = true
-	s.pace.mu.Unlock()
+	s.openLoop.mu.Lock()
+	ended := s.openLoop.ended
+	s.openLoop.ended = true
+	s.openLoop.mu.Unlock()
 	if !ended {
 		s.workers.ended <- err
 	}
@@ -179,5 +179,5 @@ func (s *slot) paced(r client.Reply) {
 	if c := s.session.workers; ok && c.phase.Load() == measuring && !s.begun.Before(c.from) {
 		s.session.latency.Record(time.Since(s.begun))
 	}
-	s.session.advance(func(p *pace) { p.idle = append(p.idle, s) })
+	s.session.advance(func(p *sendSchedule) { p.idle = append(p.idle, s) })
 }

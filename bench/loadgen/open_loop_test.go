@@ -57,9 +57,9 @@ func serveGated(t *testing.T) *gated {
 
 // due is how many requests are due and not sent.
 func (s *session) due() int {
-	s.pace.mu.Lock()
-	defer s.pace.mu.Unlock()
-	return s.pace.owed
+	s.openLoop.mu.Lock()
+	defer s.openLoop.mu.Unlock()
+	return s.openLoop.overdue
 }
 
 // TestOpenLoop_LatencyCountsFromScheduledSendTime: requests that become due while the server stalls are all sent
@@ -69,7 +69,7 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	defer cancel()
 	g := serveGated(t)
 	sent := 0
-	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, []string{g.Addr().String()}, []Script{func() wire.Request {
+	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, []string{g.Addr().String()}, []RequestSource{func() wire.Request {
 		sent++
 		return &wire.GetData{Path: "/a"}
 	}})
@@ -109,7 +109,7 @@ func TestOpenLoop_BurstsAreSplitEvenlyAcrossSessions(t *testing.T) {
 	defer cancel()
 	g := serveGated(t)
 	get := func() wire.Request { return &wire.GetData{Path: "/a"} }
-	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, []string{g.Addr().String()}, []Script{get, get})
+	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, []string{g.Addr().String()}, []RequestSource{get, get})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,10 +146,10 @@ func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)
-	two := ScriptOf([]wire.Request{&wire.GetData{Path: "/a"}, &wire.GetData{Path: "/b"}})
+	two := SourceOf([]wire.Request{&wire.GetData{Path: "/a"}, &wire.GetData{Path: "/b"}})
 	addrs := []string{g.Addr().String()}
 	if err := func() error {
-		c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []Script{two})
+		c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []RequestSource{two})
 		if err != nil {
 			return err
 		}
@@ -158,7 +158,7 @@ func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	}(); err != nil {
 		t.Fatal(err)
 	}
-	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []Script{func() wire.Request { return &wire.GetACL{Path: "/not-known-to-the-ceiling"} }})
+	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []RequestSource{func() wire.Request { return &wire.GetACL{Path: "/not-known-to-the-ceiling"} }})
 	if err != nil {
 		t.Fatal(err)
 	}

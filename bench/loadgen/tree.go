@@ -43,28 +43,28 @@ func CreateRequest(path string, data []byte) wire.Request {
 	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: data, ACL: wire.OpenACL}
 }
 
-// Tree is a set of znodes on a server that a benchmark grows step by step.
-type Tree struct {
+// GrowingTree is a set of znodes on a server that a benchmark grows step by step.
+type GrowingTree struct {
 	addrs  []string
 	root   string
 	values ValueGenerator
 	has    int // number of znodes, not counting their parents
 }
 
-// NewTree creates the root and the parent znodes of an empty tree. The last argument is the data size of each znode
+// NewGrowingTree creates the root and the parent znodes of an empty tree. The last argument is the data size of each znode
 // that GrowTo adds, in bytes.
-func NewTree(ctx context.Context, addrs []string, value int) (*Tree, error) {
-	t := &Tree{addrs: addrs, root: UniqueRoot(), values: NewValueGenerator(value)}
+func NewGrowingTree(ctx context.Context, addrs []string, valueBytes int) (*GrowingTree, error) {
+	t := &GrowingTree{addrs: addrs, root: UniqueRoot(), values: NewValueGenerator(valueBytes)}
 	inner := []wire.Request{CreateRequest(t.root, nil)}
 	for i := range parents {
 		inner = append(inner, CreateRequest(t.parent(i), nil))
 	}
-	return t, Execute(ctx, addrs, ScriptOf(inner))
+	return t, Execute(ctx, addrs, SourceOf(inner))
 }
 
 // GrowTo creates znodes until the tree has n.
-func (t *Tree) GrowTo(ctx context.Context, n int) error {
-	scripts := make([]Script, fillers)
+func (t *GrowingTree) GrowTo(ctx context.Context, n int) error {
+	scripts := make([]RequestSource, fillers)
 	for i := range scripts {
 		rng, next := rand.New(rand.NewPCG(uint64(i), 1)), t.has+i
 		scripts[i] = func() wire.Request {
@@ -79,12 +79,12 @@ func (t *Tree) GrowTo(ctx context.Context, n int) error {
 	return Execute(ctx, t.addrs, scripts...)
 }
 
-func (t *Tree) parent(i int) string { return fmt.Sprintf("%s/c%d", t.root, i%parents) }
+func (t *GrowingTree) parent(i int) string { return fmt.Sprintf("%s/c%d", t.root, i%parents) }
 
-func (t *Tree) path(i int) string { return fmt.Sprintf("%s/%d", t.parent(i), i) }
+func (t *GrowingTree) path(i int) string { return fmt.Sprintf("%s/%d", t.parent(i), i) }
 
 // MeanPathLength is the mean length of the znodes' paths, in bytes.
-func (t *Tree) MeanPathLength() float64 {
+func (t *GrowingTree) MeanPathLength() float64 {
 	total := 0
 	for i := range t.has {
 		total += len(t.path(i))

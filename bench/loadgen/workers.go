@@ -11,11 +11,11 @@ import (
 	"troupe/wire/client"
 )
 
-// Script returns a session's next request each time it is called, and nil at the end.
-type Script func() wire.Request
+// RequestSource returns a session's next request each time it is called, and nil at the end.
+type RequestSource func() wire.Request
 
-// ScriptOf is a script that returns these requests.
-func ScriptOf(reqs []wire.Request) Script {
+// SourceOf is a script that returns these requests.
+func SourceOf(reqs []wire.Request) RequestSource {
 	next := 0
 	return func() wire.Request {
 		if next == len(reqs) {
@@ -26,26 +26,26 @@ func ScriptOf(reqs []wire.Request) Script {
 	}
 }
 
-// Run holds the parameters of one measurement, in which each session sends the requests from its own source.
-type Run struct {
+// Measurement holds the parameters of one measurement, in which each session sends the requests from its own source.
+type Measurement struct {
 	Outstanding      int           // requests that each session keeps outstanding; the maximum in an open loop
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
 	BurstInterval    time.Duration // if not 0, the interval at which all sessions send Outstanding requests at once
 	Warmup, Duration time.Duration // durations of the warm-up and of the measurement
-	// Errors, if not nil, counts failed requests and lost sessions, including those during the warm-up. If it is nil,
+	// ErrorCount, if not nil, counts failed requests and lost sessions, including those during the warm-up. If it is nil,
 	// the first error ends the run.
-	Errors *atomic.Int64
+	ErrorCount *atomic.Int64
 }
 
 // Measure opens a session per script, and returns the latencies of the requests that complete during the measurement
 // or, in an open loop, are scheduled in it. It invokes the callback at the start and at the end of the measurement; the
 // callback returns the current time.
-func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scripts []Script, mark func() (time.Time, error)) (Latencies, error) {
+func (r Measurement) Measure(ctx context.Context, o client.Options, addrs []string, scripts []RequestSource, onPhaseChange func() (time.Time, error)) (Latencies, error) {
 	w, err := openSessions(ctx, o, addrs, scripts)
 	if err != nil {
 		return Latencies{}, err
 	}
-	if w.errors = r.Errors; r.BurstInterval > 0 {
+	if w.errors = r.ErrorCount; r.BurstInterval > 0 {
 		w.beginBursts(r.BurstInterval, r.Outstanding)
 	} else if r.Rate > 0 {
 		w.beginPaced(r.Rate, r.Outstanding)
@@ -53,7 +53,7 @@ func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scri
 		err = w.begin(r.Outstanding)
 	}
 	if err == nil {
-		err = w.watch(ctx, r, mark)
+		err = w.watch(ctx, r, onPhaseChange)
 	}
 	all := NewLatencies()
 	// If the run has failed, return its error only: closing the sessions usually fails for the same reason.
@@ -67,12 +67,12 @@ func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scri
 }
 
 // Execute sends all requests of the scripts as fast as they are answered, with one session per script.
-func Execute(ctx context.Context, addrs []string, scripts ...Script) error {
+func Execute(ctx context.Context, addrs []string, scripts ...RequestSource) error {
 	return ExecuteWith(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, scripts...)
 }
 
 // ExecuteWith is like Execute, for sessions with options.
-func ExecuteWith(ctx context.Context, o client.Options, addrs []string, scripts ...Script) error {
+func ExecuteWith(ctx context.Context, o client.Options, addrs []string, scripts ...RequestSource) error {
 	const outstanding = 40
 	w, err := openSessions(ctx, o, addrs, scripts)
 	if err != nil {
@@ -90,7 +90,7 @@ const SessionTimeout = 30 * time.Second
 
 // The phases of a run.
 const (
-	leadIn    int32 = iota // warm-up: requests are sent but not measured
+	warmingUp int32 = iota // warm-up: requests are sent but not measured
 	measuring              // requests that complete now are measured
 	ending                 // replies are awaited, and no more requests are sent
 )
@@ -109,12 +109,12 @@ type workers struct {
 // session is a connection that keeps several requests outstanding. Only the goroutine that reads the
 // connection uses the fields below conn; in an open loop, the schedule's mutex guards next.
 type session struct {
-	workers *workers
-	conn    *client.Conn
-	next    Script
-	open    int // in a closed loop, the number of request slots that are still sending
-	latency Latencies
-	pace    *pace // the session's send schedule in an open loop; nil in a closed loop
+	workers  *workers
+	conn     *client.Conn
+	next     RequestSource
+	open     int // in a closed loop, the number of request slots that are still sending
+	latency  Latencies
+	openLoop *sendSchedule // the session's send schedule in an open loop; nil in a closed loop
 }
 
 // slot sends one request at a time. A session has as many slots as it keeps requests outstanding.
@@ -126,7 +126,7 @@ type slot struct {
 }
 
 // openSessions opens a session for each script, round robin over the servers.
-func openSessions(ctx context.Context, o client.Options, addrs []string, scripts []Script) (*workers, error) {
+func openSessions(ctx context.Context, o client.Options, addrs []string, scripts []RequestSource) (*workers, error) {
 	w := &workers{ended: make(chan error, len(scripts))}
 	conns, err := Connect(ctx, len(scripts), addrs, o)
 	if err != nil {
@@ -246,7 +246,7 @@ func (s *slot) end(err error) {
 }
 
 // watch takes the workers through the phases of a run: warm-up, measurement, and waiting for the last replies.
-func (c *workers) watch(ctx context.Context, r Run, mark func() (time.Time, error)) (err error) {
+func (c *workers) watch(ctx context.Context, r Measurement, mark func() (time.Time, error)) (err error) {
 	if r.Warmup > 0 {
 		if exhausted, err := c.during(ctx, r.Warmup); err != nil || exhausted {
 			return cmp.Or(err, errors.New("a session's requests ran out before the measured part began"))

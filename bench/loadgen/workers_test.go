@@ -19,14 +19,14 @@ func TestMeasure_CountsErrors(t *testing.T) {
 	for _, rate := range []float64{0, 1000} {
 		server, sent := zktest.Start(t), 0
 		addrs, now := []string{server.Addr()}, func() (time.Time, error) { return time.Now(), nil }
-		fail := []Script{func() wire.Request { sent++; return failing[sent%2] }}
-		r := Run{Outstanding: 2, Rate: rate, Duration: 20 * time.Millisecond, Errors: new(atomic.Int64)}
+		fail := []RequestSource{func() wire.Request { sent++; return failing[sent%2] }}
+		r := Measurement{Outstanding: 2, Rate: rate, Duration: 20 * time.Millisecond, ErrorCount: new(atomic.Int64)}
 		for sent < len(failing) {
-			if ok, err := r.Measure(t.Context(), o, addrs, fail, now); err != nil || ok.TotalCount() > 0 || r.Errors.Load() != int64(sent) {
-				t.Fatalf("rate %v: counted %d errors, want %d (error %v)", rate, r.Errors.Load(), sent, err)
+			if ok, err := r.Measure(t.Context(), o, addrs, fail, now); err != nil || ok.TotalCount() > 0 || r.ErrorCount.Load() != int64(sent) {
+				t.Fatalf("rate %v: counted %d errors, want %d (error %v)", rate, r.ErrorCount.Load(), sent, err)
 			}
 		}
-		if _, err := (Run{Outstanding: 2, Rate: rate, Duration: time.Minute}).Measure(t.Context(), o, addrs, fail, now); !errors.Is(err, wire.NoNode) {
+		if _, err := (Measurement{Outstanding: 2, Rate: rate, Duration: time.Minute}).Measure(t.Context(), o, addrs, fail, now); !errors.Is(err, wire.NoNode) {
 			t.Errorf("rate %v: a run without an error counter returned %v, want NoNode", rate, err)
 		}
 	}
@@ -35,15 +35,15 @@ func TestMeasure_CountsErrors(t *testing.T) {
 func TestMeasure_CountsLostSessions(t *testing.T) {
 	server := zktest.Start(t)
 	get := func() wire.Request { return &wire.GetData{Path: "/"} }
-	r, killed := Run{Outstanding: 2, Duration: time.Millisecond, Errors: new(atomic.Int64)}, false
-	_, err := r.Measure(t.Context(), client.Options{SessionTimeout: SessionTimeout}, []string{server.Addr()}, []Script{get, get, get}, func() (time.Time, error) {
+	r, killed := Measurement{Outstanding: 2, Duration: time.Millisecond, ErrorCount: new(atomic.Int64)}, false
+	_, err := r.Measure(t.Context(), client.Options{SessionTimeout: SessionTimeout}, []string{server.Addr()}, []RequestSource{get, get, get}, func() (time.Time, error) {
 		if !killed {
 			killed = true
 			server.Kill()
 		}
 		return time.Now(), nil
 	})
-	if n := r.Errors.Load(); err != nil || n < 1 || n > 4 { // a session lost during shutdown counts as an error, too
+	if n := r.ErrorCount.Load(); err != nil || n < 1 || n > 4 { // a session lost during shutdown counts as an error, too
 		t.Errorf("counted %d errors for three lost sessions, want 1 to 4 (error %v)", n, err)
 	}
 }
@@ -54,7 +54,7 @@ func TestMeasure_SucceedsWithNoRequestsAndNoWarmup(t *testing.T) {
 	for range 100 {
 		c := &workers{sessions: make([]*session, 1), ended: make(chan error, 1)}
 		c.ended <- nil
-		if err := c.watch(t.Context(), Run{Duration: time.Minute}, func() (time.Time, error) { return time.Now(), nil }); err != nil {
+		if err := c.watch(t.Context(), Measurement{Duration: time.Minute}, func() (time.Time, error) { return time.Now(), nil }); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"troupe/bench/sweep"
 )
 
-// Costs are the costs of one operation: microseconds of CPU time, and bytes on the network.
-type Costs struct {
+// OperationCosts are the costs of one operation: microseconds of CPU time, and bytes on the network.
+type OperationCosts struct {
 	Target string
 	// ReadCPU is the CPU time of a read on the server that answers it.
 	ReadCPU float64
@@ -22,28 +22,28 @@ type Costs struct {
 	ReadBytes, WriteBytes, PeerBytes float64
 }
 
-// Fit derives a target's costs at one read percentage. The sweep must include that percentage and 100 %, for at least
+// FitCosts derives a target's costs at one read percentage. The sweep must include that percentage and 100 %, for at least
 // two sizes, one of them an ensemble. Costs depend on the percentage, because more reads mean smaller write batches.
-func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
-	c := Costs{Target: target}
+func FitCosts(r *sweep.Report, target string, readPercent int) (OperationCosts, error) {
+	c := OperationCosts{Target: target}
 	var leaders, follows, wires line
 	var reads, readBytes []float64
 	for i := range r.Sizes {
-		if read := r.Sizes[i].Series(100, target); read != nil {
-			reads, readBytes = append(reads, read.Median.ServerCPU), append(readBytes, read.Median.WireBytes)
+		if read := r.Sizes[i].SamplesOf(100, target); read != nil {
+			reads, readBytes = append(reads, read.Median.ServerCPU), append(readBytes, read.Median.NetworkBytesPerOp)
 		}
 	}
 	c.ReadCPU, c.ReadBytes = report.Median(reads), report.Median(readBytes)
-	share := float64(percent) / 100
+	share := float64(readPercent) / 100
 	for i := range r.Sizes {
 		size := &r.Sizes[i]
-		mixed, servers, others := size.Series(percent, target), float64(size.Servers), float64(size.Servers-1)
+		mixed, servers, others := size.SamplesOf(readPercent, target), float64(size.Servers), float64(size.Servers-1)
 		if mixed == nil {
 			continue
 		}
 		m := &mixed.Median
 		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) } // cost of a write, from the mean cost of an operation and the cost of a read
-		wires.add(others, of(m.WireBytes, c.ReadBytes))
+		wires.add(others, of(m.NetworkBytesPerOp, c.ReadBytes))
 		if size.Servers == 1 {
 			leaders.add(0, of(m.ServerCPU, c.ReadCPU))
 			continue
@@ -54,8 +54,8 @@ func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
 		leaders.add(others, of(m.LeaderCPU, c.ReadCPU/servers))
 		follows.add(1/servers, of((m.ServerCPU-m.LeaderCPU)/others, c.ReadCPU/servers))
 	}
-	if len(reads) < 2 || len(leaders.x) < 2 || len(follows.x) == 0 || percent >= 100 {
-		return c, fmt.Errorf("%s: the sweep needs %d %% and 100 %% of reads for two ensemble sizes, one of them larger than 1", target, percent)
+	if len(reads) < 2 || len(leaders.x) < 2 || len(follows.x) == 0 || readPercent >= 100 {
+		return c, fmt.Errorf("%s: the sweep needs %d %% and 100 %% of reads for two ensemble sizes, one of them larger than 1", target, readPercent)
 	}
 	c.LeaderWriteCPU, c.LeaderCPUPerFollower = leaders.fit()
 	c.FollowerWriteCPU, c.ForwardingCPU = follows.fit()

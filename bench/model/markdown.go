@@ -10,17 +10,17 @@ import (
 )
 
 // VoterCounts and ObserverCounts are the ensemble sizes in the tables. Ensembles with observers have
-// VotersWithObservers voters.
+// VotersInObserverEnsembles voters.
 var (
 	VoterCounts    = []int{1, 3, 5, 7, 9, 11, 13}
 	ObserverCounts = []int{0, 5, 10, 30, 100}
 )
 
-// VotersWithObservers is the number of voters in predictions with observers.
-const VotersWithObservers = 3
+// VotersInObserverEnsembles is the number of voters in predictions with observers.
+const VotersInObserverEnsembles = 3
 
-// Assumptions lists what the model assumes, as Markdown. It is printed above the predictions.
-const Assumptions = `- Each server has a machine of its own, with cores as fast as those of the sweep, and uses all cores equally.
+// AssumptionsMarkdown lists what the model assumes, as Markdown. It is printed above the predictions.
+const AssumptionsMarkdown = `- Each server has a machine of its own, with cores as fast as those of the sweep, and uses all cores equally.
 - Costs per operation depend on the ensemble size in two ways only: the leader's grow with each other server, and those of
   another server with its share of the clients. They are the costs at full load and at the given share of reads, with the
   batches that writes form there.
@@ -35,59 +35,59 @@ const Assumptions = `- Each server has a machine of its own, with cores as fast 
 // sweep's measurements, and the predictions for larger ensembles.
 func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) error {
 	var b report.Markdown
-	fmt.Fprintf(&b, "Costs from a sweep: %s\n\n%s\n\n", r.Describe(r.Settings.JVMHeap), r.Settings.Describe())
+	fmt.Fprintf(&b, "Costs from a sweep: %s\n\n%s\n\n", r.Summary(r.Settings.JVMHeap), r.Settings.Describe())
 	all, err := fitAll(r, 0)
 	if err != nil {
 		return err
 	}
-	mixed, err := fitAll(r, most(r))
+	mixed, err := fitAll(r, highestMixedReadPercent(r))
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(&b, "Writes only:\n\n")
 	costs(&b, all)
-	fmt.Fprintf(&b, "%d %% reads:\n\n", most(r))
+	fmt.Fprintf(&b, "%d %% reads:\n\n", highestMixedReadPercent(r))
 	costs(&b, mixed)
 	for _, c := range all {
 		checks(&b, r, c.Target)
 	}
 	fmt.Fprintf(&b, "Predicted, every server with %v cores, %.3g Gbit/s, a sync of %v and a round trip of %v to the others, %d requests outstanding:\n\n%s\n",
-		m.Cores, m.BytesPerSecond*8/1e9, m.FsyncTime, m.RoundTrip, outstanding, Assumptions)
+		m.Cores, m.BytesPerSecond*8/1e9, m.FsyncTime, m.RoundTrip, outstanding, AssumptionsMarkdown)
 	voters(&b, all, m, outstanding)
-	observers(&b, all, mixed, most(r), m, outstanding)
+	observers(&b, all, mixed, highestMixedReadPercent(r), m, outstanding)
 	_, err = b.WriteTo(out)
 	return err
 }
 
 // costs writes the table of CPU time and network bytes per operation, with a column for each target.
-func costs(b *report.Markdown, all []Costs) {
+func costs(b *report.Markdown, all []OperationCosts) {
 	columns := []string{"per operation"}
 	for _, c := range all {
 		columns = append(columns, c.Target)
 	}
 	b.Header(columns...)
-	row := func(what, format string, of func(*Costs) float64) {
+	row := func(what, format string, of func(*OperationCosts) float64) {
 		cells := []string{what}
 		for i := range all {
 			cells = append(cells, fmt.Sprintf(format, of(&all[i])))
 		}
 		b.Row(cells...)
 	}
-	row("read, the server that answers, us", "%.1f", func(c *Costs) float64 { return c.ReadCPU })
-	row("write, the leader, us", "%.1f", func(c *Costs) float64 { return c.LeaderWriteCPU })
-	row("and for each other server, us", "%.2f", func(c *Costs) float64 { return c.LeaderCPUPerFollower })
-	row("write, each other server, us", "%.1f", func(c *Costs) float64 { return c.FollowerWriteCPU })
-	row("and for the one whose client it was, us", "%.1f", func(c *Costs) float64 { return c.ForwardingCPU })
-	row("read, bytes to and from the client", "%.0f", func(c *Costs) float64 { return c.ReadBytes })
-	row("write, bytes to and from the client", "%.0f", func(c *Costs) float64 { return c.WriteBytes })
-	row("write, bytes to and from each other server", "%.0f", func(c *Costs) float64 { return c.PeerBytes })
+	row("read, the server that answers, us", "%.1f", func(c *OperationCosts) float64 { return c.ReadCPU })
+	row("write, the leader, us", "%.1f", func(c *OperationCosts) float64 { return c.LeaderWriteCPU })
+	row("and for each other server, us", "%.2f", func(c *OperationCosts) float64 { return c.LeaderCPUPerFollower })
+	row("write, each other server, us", "%.1f", func(c *OperationCosts) float64 { return c.FollowerWriteCPU })
+	row("and for the one whose client it was, us", "%.1f", func(c *OperationCosts) float64 { return c.ForwardingCPU })
+	row("read, bytes to and from the client", "%.0f", func(c *OperationCosts) float64 { return c.ReadBytes })
+	row("write, bytes to and from the client", "%.0f", func(c *OperationCosts) float64 { return c.WriteBytes })
+	row("write, bytes to and from each other server", "%.0f", func(c *OperationCosts) float64 { return c.PeerBytes })
 	b.WriteByte('\n')
 }
 
 // fitAll derives the per-operation costs of each benchmarked server at the given percentage of reads.
-func fitAll(r *sweep.Report, percent int) (all []Costs, err error) {
+func fitAll(r *sweep.Report, percent int) (all []OperationCosts, err error) {
 	for _, target := range r.Targets() {
-		c, err := Fit(r, target, percent)
+		c, err := FitCosts(r, target, percent)
 		if err != nil {
 			return nil, err
 		}
@@ -102,13 +102,13 @@ func checks(b *report.Markdown, r *sweep.Report, target string) {
 	fmt.Fprintf(b, "%s on the machine of the sweep, by the model and as measured; the rate is off by %.0f %% (median).\n\n", target, 100*MedianError(all))
 	b.Header("servers", "reads", "us per operation", "measured", "ops/s", "measured", "off")
 	for _, x := range all {
-		b.Rowf("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%", x.Servers, x.ReadPercent, x.CPU, x.MeasuredCPU, x.Rate, x.MeasuredRate, 100*x.RelativeError())
+		b.Rowf("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%", x.Servers, x.ReadPercent, x.PredictedCPU, x.MeasuredCPU, x.PredictedRate, x.MeasuredRate, 100*x.RelativeError())
 	}
 	b.WriteByte('\n')
 }
 
 // voters writes the predicted throughput by number of voters, next to the results of the ZooKeeper paper.
-func voters(b *report.Markdown, all []Costs, m Machine, outstanding int) {
+func voters(b *report.Markdown, all []OperationCosts, m Machine, outstanding int) {
 	columns := []string{"voters"}
 	for _, c := range all {
 		columns = append(columns, c.Target+", reads only", c.Target+", writes only", "limited by")
@@ -128,7 +128,7 @@ func voters(b *report.Markdown, all []Costs, m Machine, outstanding int) {
 
 // published returns the two table cells with the ZooKeeper paper's results.
 func published(servers int) []string {
-	for _, p := range PaperThroughput {
+	for _, p := range ZooKeeperPaperThroughput {
 		if p.Servers == servers {
 			return []string{rate(p.Reads), rate(p.Writes)}
 		}
@@ -139,8 +139,8 @@ func published(servers int) []string {
 func rate(perSecond float64) string { return fmt.Sprintf("%.0f", perSecond) }
 
 // observers writes the predictions by number of observers.
-func observers(b *report.Markdown, all, mixed []Costs, percent int, m Machine, outstanding int) {
-	columns := []string{fmt.Sprintf("%d voters and observers", VotersWithObservers)}
+func observers(b *report.Markdown, all, mixed []OperationCosts, percent int, m Machine, outstanding int) {
+	columns := []string{fmt.Sprintf("%d voters and observers", VotersInObserverEnsembles)}
 	for _, c := range all {
 		columns = append(columns, c.Target+", reads only", fmt.Sprintf("%d %% reads", percent), "writes only")
 	}
@@ -148,7 +148,7 @@ func observers(b *report.Markdown, all, mixed []Costs, percent int, m Machine, o
 	for _, n := range ObserverCounts {
 		cells := []string{strconv.Itoa(n)}
 		for i := range all {
-			e := Ensemble{Voters: VotersWithObservers, Observers: n, Outstanding: outstanding}
+			e := Ensemble{Voters: VotersInObserverEnsembles, Observers: n, Outstanding: outstanding}
 			writes, _ := all[i].Predict(e, m)
 			e.ReadFraction = float64(percent) / 100
 			both, _ := mixed[i].Predict(e, m)

@@ -13,23 +13,23 @@ import (
 )
 
 // truth holds the per-operation costs from which the tests generate synthetic benchmark results.
-var truth = Costs{Target: load.Troupe, ReadCPU: 10, LeaderWriteCPU: 40, LeaderCPUPerFollower: 8, FollowerWriteCPU: 20, ForwardingCPU: 15,
+var truth = OperationCosts{Target: load.Troupe, ReadCPU: 10, LeaderWriteCPU: 40, LeaderCPUPerFollower: 8, FollowerWriteCPU: 20, ForwardingCPU: 15,
 	ReadBytes: 1200, WriteBytes: 1300, PeerBytes: 1500}
 
-// made returns a synthetic sweep on two cores that follows the costs exactly, with 5 us of client CPU time per
+// syntheticSweep returns a synthetic sweep on two cores that follows the costs exactly, with 5 us of client CPU time per
 // operation.
-func made(c Costs, sizes ...int) *sweep.Report {
+func syntheticSweep(c OperationCosts, sizes ...int) *sweep.Report {
 	r := &sweep.Report{Header: report.Header{Machine: report.Machine{Cores: 2}}}
 	for _, n := range sizes {
-		size := sweep.SizeResult{Servers: n}
+		size := sweep.EnsembleSizeResult{Servers: n}
 		for _, percent := range []int{0, 50, 100} {
 			w, others := 1-float64(percent)/100, float64(n-1)
-			m := load.Sample{ServerCPU: c.TotalCPU(n, 1-w), ClientCPU: 5, WireBytes: w*(c.WriteBytes+c.PeerBytes*others) + (1-w)*c.ReadBytes}
-			m.Rate = 2e6 / (m.ServerCPU + 5)
+			m := load.Sample{ServerCPU: c.TotalCPU(n, 1-w), ClientCPU: 5, NetworkBytesPerOp: w*(c.WriteBytes+c.PeerBytes*others) + (1-w)*c.ReadBytes}
+			m.OpsPerSecond = 2e6 / (m.ServerCPU + 5)
 			if n > 1 {
 				m.LeaderCPU = w*(c.LeaderWriteCPU+c.LeaderCPUPerFollower*others) + (1-w)/float64(n)*c.ReadCPU
 			}
-			size.Rows = append(size.Rows, load.Row{Workload: load.MixedWorkload(percent), Targets: []load.Series{{Target: c.Target, Median: m}}})
+			size.Rows = append(size.Rows, load.WorkloadResults{Workload: load.MixedWorkload(percent), Targets: []load.TargetSamples{{Target: c.Target, Median: m}}})
 		}
 		r.Sizes = append(r.Sizes, size)
 	}
@@ -39,8 +39,8 @@ func made(c Costs, sizes ...int) *sweep.Report {
 func near(a, b float64) bool { return math.Abs(a-b) <= 1e-6*math.Max(math.Abs(a), math.Abs(b)) }
 
 func TestFit_RecoversPerOperationCosts(t *testing.T) {
-	r := made(truth, 1, 3, 5, 7)
-	c, err := Fit(r, load.Troupe, 0)
+	r := syntheticSweep(truth, 1, 3, 5, 7)
+	c, err := FitCosts(r, load.Troupe, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,29 +50,29 @@ func TestFit_RecoversPerOperationCosts(t *testing.T) {
 			t.Errorf("got %+v, not %+v; want the fit to recover the true costs", c, truth)
 		}
 	}
-	if half, err := Fit(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) || !near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
+	if half, err := FitCosts(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) || !near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
 		t.Errorf("Fit at 50 percent reads = %+v, %v; want the costs that generated the sweep", half, err)
 	}
 	all := CompareWithSweep(r, load.Troupe)
 	if len(all) != 12 || MedianError(all) > 1e-6 {
 		t.Errorf("got %+v; want 12 predictions without error", all)
 	}
-	all[3].Rate *= 2
+	all[3].PredictedRate *= 2
 	if !near(all[3].RelativeError(), 1) {
 		t.Errorf("RelativeError() = %v, want 1", all[3].RelativeError())
 	}
 }
 
 func TestFit_RefusesIncompleteBenchmarkResults(t *testing.T) {
-	for name, r := range map[string]*sweep.Report{"one size": made(truth, 3), "no leader": made(truth, 1, 3), "no ensemble": made(truth, 1)} {
+	for name, r := range map[string]*sweep.Report{"one size": syntheticSweep(truth, 3), "no leader": syntheticSweep(truth, 1, 3), "no ensemble": syntheticSweep(truth, 1)} {
 		if name == "no leader" {
 			r.Sizes[1].Rows[0].Targets[0].Median.LeaderCPU = 0
 		}
-		if c, err := Fit(r, load.Troupe, 0); err == nil {
+		if c, err := FitCosts(r, load.Troupe, 0); err == nil {
 			t.Errorf("%s: got %+v; want an error", name, c)
 		}
 	}
-	if _, err := Fit(made(truth, 1, 3), load.Apache, 0); err == nil {
+	if _, err := FitCosts(syntheticSweep(truth, 1, 3), load.Apache, 0); err == nil {
 		t.Error("Fit succeeded for a target that was not measured, want an error")
 	}
 }
@@ -113,7 +113,7 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 }
 
 func TestWriteMarkdown_IncludesZooKeeperPaperResults(t *testing.T) {
-	r := made(truth, 1, 3, 5)
+	r := syntheticSweep(truth, 1, 3, 5)
 	var b bytes.Buffer
 	if err := WriteMarkdown(&b, r, Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond}, 2000); err != nil {
 		t.Fatal(err)

@@ -14,9 +14,9 @@ type Machine struct {
 // paper, and a 1 ms fsync. The cores are faster than the paper's.
 var ReferenceMachine = Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond, RoundTrip: 200 * time.Microsecond}
 
-// ReferenceOutstanding is the number of outstanding requests in the published predictions. The paper's 250 clients had
+// ReferenceOutstandingRequests is the number of outstanding requests in the published predictions. The paper's 250 clients had
 // up to 100 each.
-const ReferenceOutstanding = 25_000
+const ReferenceOutstandingRequests = 25_000
 
 // Ensemble is an ensemble and its load, for a prediction.
 type Ensemble struct {
@@ -37,7 +37,7 @@ const (
 )
 
 // Predict is the highest rate of an ensemble in operations per second, and what limits it.
-func (c *Costs) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
+func (c *OperationCosts) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
 	servers := float64(e.Voters + e.Observers)
 	others := servers - 1
 	w, r := 1-e.ReadFraction, e.ReadFraction/servers // per client operation: writes that the ensemble handles, and reads that one server handles
@@ -63,7 +63,7 @@ func (c *Costs) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
 
 // TotalCPU returns the CPU time, in microseconds, that all servers of an ensemble without observers spend on one
 // operation.
-func (c *Costs) TotalCPU(voters int, reads float64) float64 {
+func (c *OperationCosts) TotalCPU(voters int, reads float64) float64 {
 	others := float64(voters - 1)
 	follow := 0.0
 	if voters > 1 {

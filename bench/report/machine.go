@@ -18,19 +18,19 @@ import (
 
 // Machine describes the machine and the programs that a report comes from. Unknown fields are "".
 type Machine struct {
-	Cores      int    `json:"cores"`
-	Processor  string `json:"processor"`
-	Kernel     string `json:"kernel"`
-	FileSystem string `json:"fileSystem"` // type of the file system that holds the servers' data
-	Go         string `json:"go"`
-	Java       string `json:"java,omitempty"`
-	Version    string `json:"version"`  // troupe's version
-	Revision   string `json:"revision"` // the commit that troupe was built from
+	Cores       int    `json:"cores"`
+	CPUModel    string `json:"processor"`
+	Kernel      string `json:"kernel"`
+	FileSystem  string `json:"fileSystem"` // type of the file system that holds the servers' data
+	GoVersion   string `json:"go"`
+	JavaVersion string `json:"java,omitempty"`
+	Version     string `json:"version"`  // troupe's version
+	Revision    string `json:"revision"` // the commit that troupe was built from
 	// ServerVersions is the version that each target's servers report.
 	ServerVersions map[string]string `json:"servers,omitempty"`
 	// Load averages over a minute show how busy the machine was with other work.
-	LoadBefore string `json:"loadBefore"`
-	LoadAfter  string `json:"loadAfter"`
+	LoadAvgBefore string `json:"loadBefore"`
+	LoadAvgAfter  string `json:"loadAfter"`
 }
 
 // Header is the part that all reports have in common: date, duration and machine.
@@ -48,21 +48,21 @@ func NewHeader(ctx context.Context, dir string, java bool) Header {
 // End notes how long the measurement took, and the machine's load at its end.
 func (h *Header) End() {
 	h.Seconds = time.Since(h.StartTime).Seconds()
-	h.Machine.LoadAfter = loadAverage()
+	h.Machine.LoadAvgAfter = loadAverage()
 }
 
-// Describe describes date, machine and programs, for the text above the tables.
-func (h *Header) Describe(heap string) string { return h.Machine.describe(h.StartTime, heap) }
+// Summary describes date, machine and programs, for the text above the tables.
+func (h *Header) Summary(jvmHeap string) string { return h.Machine.describe(h.StartTime, jvmHeap) }
 
 // thisMachine describes this machine and the file system that holds dir.
 func thisMachine(ctx context.Context, dir string, java bool) Machine {
-	m := Machine{Cores: runtime.NumCPU(), Processor: processor(), Go: runtime.Version(),
+	m := Machine{Cores: runtime.NumCPU(), CPUModel: processor(), GoVersion: runtime.Version(),
 		Version: version.Number, Revision: revision(),
-		Kernel: firstLine("/proc/sys/kernel/osrelease"), FileSystem: fileSystem(dir), LoadBefore: loadAverage()}
+		Kernel: firstLine("/proc/sys/kernel/osrelease"), FileSystem: fileSystem(dir), LoadAvgBefore: loadAverage()}
 	if java {
 		// java -version writes to standard error.
 		if out, err := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); err == nil {
-			m.Java, _, _ = strings.Cut(string(out), "\n")
+			m.JavaVersion, _, _ = strings.Cut(string(out), "\n")
 		}
 	}
 	return m
@@ -70,16 +70,16 @@ func thisMachine(ctx context.Context, dir string, java bool) Machine {
 
 func (m *Machine) describe(began time.Time, heap string) string {
 	java := ""
-	if m.Java != "" {
-		java = fmt.Sprintf(", %s with a heap of %s", m.Java, heap)
+	if m.JavaVersion != "" {
+		java = fmt.Sprintf(", %s with a heap of %s", m.JavaVersion, heap)
 	}
 	versions := ""
 	for _, name := range slices.Sorted(maps.Keys(m.ServerVersions)) {
 		versions += fmt.Sprintf(" %s version: %s.", name, m.ServerVersions[name])
 	}
 	return fmt.Sprintf("%s, %d cores (%s), Linux %s, data on %s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
-		began.Format("2006-01-02 15:04"), m.Cores, m.Processor, cmp.Or(m.Kernel, "?"), cmp.Or(m.FileSystem, "?"), m.Go, java,
-		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadBefore, "?"), cmp.Or(m.LoadAfter, "?"))
+		began.Format("2006-01-02 15:04"), m.Cores, m.CPUModel, cmp.Or(m.Kernel, "?"), cmp.Or(m.FileSystem, "?"), m.GoVersion, java,
+		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadAvgBefore, "?"), cmp.Or(m.LoadAvgAfter, "?"))
 }
 
 // RecordVersion records a target's version from a line such as the first of its reply to the four-letter word srvr.

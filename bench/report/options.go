@@ -17,10 +17,10 @@ func (w *OptionErrors) CheckRange(what string, n, low, high int) {
 }
 
 // CheckNames adds an error for each name that is unknown or repeated. The last argument is appended to each message.
-func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, more string) {
+func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, hint string) {
 	for i, name := range names {
 		if !slices.Contains(known, name) || slices.Contains(names[:i], name) {
-			*w = append(*w, fmt.Errorf("%s %q: want some of %v, each once%s", what, name, known, more))
+			*w = append(*w, fmt.Errorf("%s %q: want some of %v, each once%s", what, name, known, hint))
 		}
 	}
 }

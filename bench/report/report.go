@@ -49,9 +49,9 @@ func Percentile(values []float64, percent int) float64 {
 }
 
 // Collect extracts one metric from each sample.
-func Collect[Sample any](samples []Sample, figure func(*Sample) float64) (all []float64) {
+func Collect[Sample any](samples []Sample, metric func(*Sample) float64) (all []float64) {
 	for i := range samples {
-		all = append(all, figure(&samples[i]))
+		all = append(all, metric(&samples[i]))
 	}
 	return all
 }

@@ -40,7 +40,7 @@ func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
 	if err != nil || back.Machine.ServerVersions["troupe"] != "3.9.0-x" || back.Machine.Cores < 1 || back.Seconds <= 0 {
 		t.Errorf("got %+v, %v; want the machine, version and duration to survive JSON", back, err)
 	}
-	if s := back.Describe(""); !strings.Contains(s, "troupe version: 3.9.0-x.") {
+	if s := back.Summary(""); !strings.Contains(s, "troupe version: 3.9.0-x.") {
 		t.Errorf("got %v; want the server's version in the description", s)
 	}
 	if _, err := ReadJSON[Header](strings.NewReader("{")); err == nil {

@@ -14,15 +14,15 @@ import (
 
 // Options are the options that all benchmarks have.
 type Options struct {
-	Targets      []string  // the server implementations to benchmark, in the order of the first repetition
-	Rounds       int       // how many times each measurement is repeated on each target
-	Config       []string  // extra lines for every server's zoo.cfg
-	JVMHeap      string    // -Xmx of the JVM
-	ClassPath    string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
-	Binary       string    // path of the troupe binary to measure
-	HelperBinary string    // the binary that runs the benchmark's child processes: troupe itself, or a test binary
-	Dir          string    // absolute path of the directory for the servers' data
-	Progress     io.Writer // receives one progress line per step
+	Targets            []string  // the server implementations to benchmark, in the order of the first repetition
+	Rounds             int       // how many times each measurement is repeated on each target
+	ExtraConfig        []string  // extra lines for every server's zoo.cfg
+	JVMHeap            string    // -Xmx of the JVM
+	ClassPath          string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
+	Binary             string    // path of the troupe binary to measure
+	ChildProcessBinary string    // the binary that runs the benchmark's child processes: troupe itself, or a test binary
+	Dir                string    // absolute path of the directory for the servers' data
+	Progress           io.Writer // receives one progress line per step
 }
 
 // Defaults returns the default options for the given targets and number of rounds.
@@ -32,9 +32,9 @@ func Defaults(targets []string, rounds int) Options {
 
 // Validate appends an error to the given list for each invalid option. The last argument lists the targets that the
 // benchmark supports.
-func (o *Options) Validate(wrong *report.OptionErrors, known []string) {
-	wrong.CheckRange("rounds", o.Rounds, 1, 1000)
-	report.CheckNames(wrong, "target", o.Targets, known, "")
+func (o *Options) Validate(errs *report.OptionErrors, knownTargets []string) {
+	errs.CheckRange("rounds", o.Rounds, 1, 1000)
+	report.CheckNames(errs, "target", o.Targets, knownTargets, "")
 }
 
 // Run calls measure, and records the date, the duration and the machine in a report's header. It fails before measuring
@@ -58,16 +58,16 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 // keeps all other defaults, so that Troupe and Apache ZooKeeper both sync every write.
 func (o *Options) Spec(target, dir string) servers.ServerSpec {
 	s := servers.ServerSpec{Kind: servers.Kind(target), Dir: dir, JVMHeap: o.JVMHeap, ClassPath: o.ClassPath,
-		Config: append([]string{"maxClientCnxns=0"}, o.Config...)}
+		Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...)}
 	if s.Kind == servers.Troupe {
 		s.Binary = o.Binary
 	}
 	return s
 }
 
-// Interleave calls measure for each of n targets in each round, and stops at the first error. The order is reversed every
+// AlternateTargets calls measure for each of n targets in each round, and stops at the first error. The order is reversed every
 // other round (A B B A), so that a drift in the machine's speed favours no target.
-func (o *Options) Interleave(n int, measure func(round, target int) error) error {
+func (o *Options) AlternateTargets(n int, measure func(round, target int) error) error {
 	for round := range o.Rounds {
 		for i := range n {
 			if round%2 == 1 {

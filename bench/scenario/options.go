@@ -17,26 +17,26 @@ var Targets = load.Targets
 // Options configure the scenarios.
 type Options struct {
 	runner.Options
-	Sizes
+	LargeScaleSizes
 
 	Scenarios    []string // the scenarios to run; empty for the default ones
 	EnsembleSize int      // servers per target; 1 is standalone
 
-	Watchers       []int         // numbers of watching sessions in the fan-out scenario
-	Sessions       int           // number of idle sessions in the scenario "sessions"
-	OverloadKinds  []string      // the loads of the scenario "overload", from LoadNames; empty for all
-	LockContenders int           // number of clients that compete for the lock in the scenario "locks"
-	Znodes         []int         // tree sizes, in ascending order, for the scenarios "trees", "writes" and "checkpoints"
-	Rate           float64       // writes per second in "checkpoints" and "rejoin"; 0 selects half of Apache ZooKeeper's maximum
-	Duration       time.Duration // length of a measurement; the scenario "overload" measures four times as long
-	SettleTimeout  time.Duration // the longest wait for stable memory
+	Watchers            []int         // numbers of watching sessions in the fan-out scenario
+	Sessions            int           // number of idle sessions in the scenario "sessions"
+	OverloadKinds       []string      // the loads of the scenario "overload", from OverloadKinds; empty for all
+	LockContenders      int           // number of clients that compete for the lock in the scenario "locks"
+	Znodes              []int         // tree sizes, in ascending order, for the scenarios "trees", "writes" and "checkpoints"
+	Rate                float64       // writes per second in "checkpoints" and "rejoin"; 0 selects half of Apache ZooKeeper's maximum
+	Duration            time.Duration // length of a measurement; the scenario "overload" measures four times as long
+	StableMemoryTimeout time.Duration // the longest wait for stable memory
 
 }
 
 // Defaults returns the options with which the published results are measured.
 func Defaults() Options {
-	return Options{Options: runner.Defaults(Targets, 5), Sizes: defaultSizes(), EnsembleSize: 1,
-		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, Duration: 20 * time.Second, SettleTimeout: 20 * time.Second}
+	return Options{Options: runner.Defaults(Targets, 5), LargeScaleSizes: defaultSizes(), EnsembleSize: 1,
+		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, Duration: 20 * time.Second, StableMemoryTimeout: 20 * time.Second}
 }
 
 // check validates the options.
@@ -44,7 +44,7 @@ func (o *Options) check() error {
 	var wrong report.OptionErrors
 	wrong.CheckRange("servers", o.EnsembleSize, 1, maxServers)
 	o.Validate(&wrong, Targets)
-	o.Sizes.check(&wrong)
+	o.LargeScaleSizes.check(&wrong)
 	for _, n := range o.Watchers {
 		wrong.CheckRange("watchers", n, 1, 100_000)
 	}
@@ -56,8 +56,8 @@ func (o *Options) check() error {
 			wrong = append(wrong, fmt.Errorf("znodes are %v, want ascending sizes", o.Znodes))
 		}
 	}
-	if o.Rate < 0 || o.Duration <= 0 || o.SettleTimeout < 0 {
-		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number", o.Rate, o.Duration, o.SettleTimeout))
+	if o.Rate < 0 || o.Duration <= 0 || o.StableMemoryTimeout < 0 {
+		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number", o.Rate, o.Duration, o.StableMemoryTimeout))
 	}
 	if o.paced() && o.Rate == 0 && !slices.Contains(o.Targets, load.Apache) {
 		wrong = append(wrong, errors.New("checkpoints and rejoin need a rate: set one, or measure Apache ZooKeeper too, half of whose highest rate is then used"))
@@ -68,14 +68,14 @@ func (o *Options) check() error {
 	if len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v", Targets))
 	}
-	report.CheckNames(&wrong, "load", o.OverloadKinds, LoadNames(), "")
+	report.CheckNames(&wrong, "load", o.OverloadKinds, OverloadKinds(), "")
 	report.CheckNames(&wrong, "scenario", o.Scenarios, namesFor(o.EnsembleSize, slices.Concat(Scenarios, sizeScenarios)), fmt.Sprintf(", for %d servers", o.EnsembleSize))
 	return errors.Join(wrong...)
 }
 
 func ceilingTakesPart(name string) bool {
 	s, _ := find(name)
-	return s.ceiling
+	return s.withBaseline
 }
 
 // paced reports whether one of the selected scenarios writes at a fixed rate, and so needs Options.Rate.

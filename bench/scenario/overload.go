@@ -35,7 +35,7 @@ const (
 
 // overload measures the latency of a low-rate client while each greedy load runs, and how two saturating clients share
 // the servers' throughput.
-func overload(ctx context.Context, w *Env) (results []Result, err error) {
+func overload(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	c, err := client.Dial(ctx, client.Options{Servers: w.Addrs, Dial: greedy.Dialer(greedyAddress)})
 	if err != nil {
 		return nil, fmt.Errorf("connect from %s, which has to be an address of this machine: %w", greedyAddress, err)
@@ -48,7 +48,7 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	if err = errors.Join(err, c.Close(ctx)); err != nil {
 		return nil, err
 	}
-	for _, l := range greedy.SaturatingLoads {
+	for _, l := range greedy.SaturatingWorkloads {
 		if name := l.Name + "-share"; w.wantsLoad(name) {
 			share, err := w.share(ctx, l.Name)
 			if err != nil {
@@ -57,9 +57,9 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 			results = append(results, Result{name + ": 10 connections beside 200", "%", 100 * share})
 		}
 	}
-	for _, l := range greedy.Loads {
+	for _, l := range greedy.Workloads {
 		if w.wantsLoad(l.Name) {
-			more, err := w.beside(ctx, l)
+			more, err := w.latencyUnderLoad(ctx, l)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", l.Name, err)
 			}
@@ -69,24 +69,24 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	return results, nil
 }
 
-// LoadNames returns the names of the loads that the "overload" scenario can run.
-func LoadNames() (names []string) {
-	for _, l := range greedy.SaturatingLoads {
+// OverloadKinds returns the names of the loads that the "overload" scenario can run.
+func OverloadKinds() (names []string) {
+	for _, l := range greedy.SaturatingWorkloads {
 		names = append(names, l.Name+"-share")
 	}
-	for _, l := range greedy.Loads {
+	for _, l := range greedy.Workloads {
 		names = append(names, l.Name)
 	}
 	return names
 }
 
-func (w *Env) wantsLoad(name string) bool {
+func (w *RunEnv) wantsLoad(name string) bool {
 	return len(w.OverloadKinds) == 0 || slices.Contains(w.OverloadKinds, name)
 }
 
 // share runs the same saturating load from two applications, one with 10 connections and one with 200. It returns the
 // smaller application's fraction of all completed operations.
-func (w *Env) share(ctx context.Context, load string) (share float64, err error) {
+func (w *RunEnv) share(ctx context.Context, load string) (share float64, err error) {
 	small, err := w.spawn(load, 10, quietAddress, w.Addrs[:1])
 	if err != nil {
 		return 0, err
@@ -108,9 +108,9 @@ func (w *Env) share(ctx context.Context, load string) (share float64, err error)
 	return rates[0] / max(rates[0]+rates[1], 1), nil
 }
 
-// beside measures the p99 read and write latency of a low-rate client while a greedy load runs, and that load's
+// latencyUnderLoad measures the p99 read and write latency of a low-rate client while a greedy load runs, and that load's
 // throughput.
-func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err error) {
+func (w *RunEnv) latencyUnderLoad(ctx context.Context, l greedy.Workload) (results []Result, err error) {
 	requests := []wire.Request{&wire.GetData{Path: "/quiet"}, &wire.SetData{Path: "/quiet", Data: []byte("x"), Version: -1}}
 	conns := make([]*client.Conn, len(requests))
 	for i := range conns {
@@ -132,7 +132,7 @@ func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err 
 	rates, err := w.during(ctx, func() error {
 		var both sync.WaitGroup
 		for i := range conns {
-			both.Go(func() { p99[i], errs[i] = quiet(ctx, conns[i], requests[i], w.Duration/4) })
+			both.Go(func() { p99[i], errs[i] = lowRateP99(ctx, conns[i], requests[i], w.Duration/4) })
 		}
 		both.Wait()
 		return errors.Join(errs...)
@@ -162,7 +162,7 @@ func settle(ctx context.Context, c *client.Conn) error {
 
 // during waits for the applications to warm up, calls the given function, and returns each application's operations per
 // second during that call.
-func (w *Env) during(ctx context.Context, measure func() error, apps ...*application) ([]float64, error) {
+func (w *RunEnv) during(ctx context.Context, measure func() error, apps ...*application) ([]float64, error) {
 	rates := make([]float64, len(apps))
 	count := func(sign float64) error {
 		for i, a := range apps {
@@ -187,9 +187,9 @@ func (w *Env) during(ctx context.Context, measure func() error, apps ...*applica
 	return rates, nil
 }
 
-// quiet runs the low-rate client: it repeats a request on a fixed schedule, and returns the p99 latency. Latency counts
+// lowRateP99 runs the low-rate client: it repeats a request on a fixed schedule, and returns the p99 latency. Latency counts
 // from the time at which a request was due, so that a stall counts for all the requests that it holds up.
-func quiet(ctx context.Context, c *client.Conn, q wire.Request, length time.Duration) (p99 time.Duration, err error) {
+func lowRateP99(ctx context.Context, c *client.Conn, q wire.Request, length time.Duration) (p99 time.Duration, err error) {
 	n, began := max(int(length/quietInterval), 1), time.Now()
 	type result struct {
 		took time.Duration
@@ -229,7 +229,7 @@ type application struct {
 }
 
 // spawn starts an application, and returns when its sessions are connected.
-func (w *Env) spawn(load string, sessions int, from string, addrs []string) (*application, error) {
+func (w *RunEnv) spawn(load string, sessions int, from string, addrs []string) (*application, error) {
 	stdin, ask, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -239,7 +239,7 @@ func (w *Env) spawn(load string, sessions int, from string, addrs []string) (*ap
 	if err != nil {
 		return nil, errors.Join(err, ask.Close())
 	}
-	cmd := exec.Command(w.HelperBinary, "bench", greedy.Command, load, strconv.Itoa(sessions), from, strings.Join(addrs, ","))
+	cmd := exec.Command(w.ChildProcessBinary, "bench", greedy.Command, load, strconv.Itoa(sessions), from, strings.Join(addrs, ","))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, os.Stderr
 	cmd.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", max(runtime.NumCPU()/2, 1))) // use at most half of the CPUs, to leave the rest to the servers
 	child, err := subprocess.Spawn(cmd)

@@ -12,39 +12,39 @@ import (
 // Report holds the results of the scenario benchmarks.
 type Report struct {
 	report.Header
-	EnsembleSize int    `json:"servers"` // number of servers per target
-	Rounds       int    `json:"rounds"`
-	JVMHeap      string `json:"heap"`
-	Rows         []Row  `json:"rows"`
+	EnsembleSize int             `json:"servers"` // number of servers per target
+	Rounds       int             `json:"rounds"`
+	JVMHeap      string          `json:"heap"`
+	Rows         []MetricResults `json:"rows"`
 }
 
-// Row holds one metric of a scenario: its value in each repetition, by target.
-type Row struct {
-	Scenario string               `json:"scenario"`
-	Name     string               `json:"name"`
-	Unit     string               `json:"unit"`
-	Values   map[string][]float64 `json:"values"`
+// MetricResults holds one metric of a scenario: its value in each repetition, by target.
+type MetricResults struct {
+	Scenario       string               `json:"scenario"`
+	Name           string               `json:"name"`
+	Unit           string               `json:"unit"`
+	ValuesByTarget map[string][]float64 `json:"values"`
 }
 
 func (r *Report) add(scenario, target string, results []Result) {
 	for _, f := range results {
 		row := r.row(scenario, f)
-		row.Values[target] = append(row.Values[target], f.Value)
+		row.ValuesByTarget[target] = append(row.ValuesByTarget[target], f.Value)
 	}
 }
 
-func (r *Report) row(scenario string, f Result) *Row {
-	i := slices.IndexFunc(r.Rows, func(x Row) bool { return x.Scenario == scenario && x.Name == f.Name })
+func (r *Report) row(scenario string, f Result) *MetricResults {
+	i := slices.IndexFunc(r.Rows, func(x MetricResults) bool { return x.Scenario == scenario && x.Name == f.Name })
 	if i < 0 {
 		i = len(r.Rows)
-		r.Rows = append(r.Rows, Row{scenario, f.Name, f.Unit, make(map[string][]float64)})
+		r.Rows = append(r.Rows, MetricResults{scenario, f.Name, f.Unit, make(map[string][]float64)})
 	}
 	return &r.Rows[i]
 }
 
-// Ratio is troupe's median divided by Apache's; 0 if one was not measured.
-func (r *Row) Ratio() float64 {
-	ours, theirs := r.Values[load.Troupe], r.Values[load.Apache]
+// RatioToApache is troupe's median divided by Apache's; 0 if one was not measured.
+func (r *MetricResults) RatioToApache() float64 {
+	ours, theirs := r.ValuesByTarget[load.Troupe], r.ValuesByTarget[load.Apache]
 	if len(ours) == 0 || len(theirs) == 0 || report.Median(theirs) == 0 {
 		return 0
 	}
@@ -53,8 +53,8 @@ func (r *Row) Ratio() float64 {
 
 // share returns the no-op baseline server's median divided by Troupe's, so 1 means that Troupe matches the baseline. It
 // is 0 if either was not measured.
-func (r *Row) share() float64 {
-	ours, most := r.Values[load.Troupe], r.Values[load.NoOpBaseline]
+func (r *MetricResults) share() float64 {
+	ours, most := r.ValuesByTarget[load.Troupe], r.ValuesByTarget[load.NoOpBaseline]
 	if len(ours) == 0 || len(most) == 0 || report.Median(ours) == 0 {
 		return 0
 	}
@@ -69,19 +69,19 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		servers = fmt.Sprintf("%d servers", r.EnsembleSize)
 	}
 	fmt.Fprintf(&b, "%s\n\nMedian (lowest to highest) of %d interleaved runs, each on servers just started; %s.\n\n",
-		r.Describe(r.JVMHeap), r.Rounds, servers)
+		r.Summary(r.JVMHeap), r.Rounds, servers)
 	b.Header("scenario", "figure", "troupe", "apache", "ceiling", "troupe/apache", "of the ceiling", "wanted")
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		b.Row(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
-			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.Ratio()), report.FormatPercent(row.share()), row.wanted())
+			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.share()), row.goalCell())
 	}
 	_, err := b.WriteTo(w)
 	return err
 }
 
-func (r *Row) cell(target string) string {
-	v := r.Values[target]
+func (r *MetricResults) cell(target string) string {
+	v := r.ValuesByTarget[target]
 	if len(v) == 0 {
 		return "-"
 	}

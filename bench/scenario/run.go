@@ -16,7 +16,7 @@ import (
 // have ended, and their files are removed. After an error those of the failed run stay.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if len(o.Scenarios) == 0 {
-		o.Scenarios = Names(o.EnsembleSize)
+		o.Scenarios = DefaultNames(o.EnsembleSize)
 	}
 	if err := o.check(); err != nil {
 		return nil, err
@@ -37,12 +37,12 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	}
 	for _, name := range o.Scenarios {
 		s, _ := find(name)
-		err := o.Interleave(len(o.Targets), func(_, i int) error {
+		err := o.AlternateTargets(len(o.Targets), func(_, i int) error {
 			target := o.Targets[i]
-			if target == load.NoOpBaseline && !s.ceiling {
+			if target == load.NoOpBaseline && !s.withBaseline {
 				return nil
 			}
-			results, err := o.play(ctx, s, target)
+			results, err := o.runOnce(ctx, s, target)
 			if err != nil {
 				return fmt.Errorf("%s, %s: %w", s.Name, target, err)
 			}
@@ -56,9 +56,9 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	return nil
 }
 
-// play runs a scenario once, on new servers.
-func (o *Options) play(ctx context.Context, s Scenario, target string) (results []Result, err error) {
-	w, end, err := o.world(ctx, target, s.collector)
+// runOnce runs a scenario once, on new servers.
+func (o *Options) runOnce(ctx context.Context, s Scenario, target string) (results []Result, err error) {
+	w, end, err := o.startServers(ctx, target, s.logGC)
 	if err != nil {
 		return nil, err
 	}
@@ -76,11 +76,11 @@ func (o *Options) play(ctx context.Context, s Scenario, target string) (results 
 	return results, err
 }
 
-// world starts a target's servers, with no connection limit and otherwise default settings. If the last argument is
+// startServers starts a target's servers, with no connection limit and otherwise default settings. If the last argument is
 // true, they log their garbage collections. The returned function kills them and, unless the run has failed, removes
 // their data.
-func (o *Options) world(ctx context.Context, target string, collector bool) (w *Env, end func(succeeded bool) error, err error) {
-	w = &Env{Options: *o, Target: target, collector: collector}
+func (o *Options) startServers(ctx context.Context, target string, collector bool) (w *RunEnv, end func(succeeded bool) error, err error) {
+	w = &RunEnv{Options: *o, Target: target, collector: collector}
 	w.Dir = filepath.Join(o.Dir, target)
 	kill, err := w.start(ctx)
 	if err != nil {
@@ -94,9 +94,9 @@ func (o *Options) world(ctx context.Context, target string, collector bool) (w *
 	}, nil
 }
 
-func (w *Env) start(ctx context.Context) (end func() error, err error) {
+func (w *RunEnv) start(ctx context.Context) (end func() error, err error) {
 	if w.Target == load.NoOpBaseline {
-		addr, end, err := load.StartBaseline(w.Dir, w.HelperBinary, w.EnsembleSize, 0)
+		addr, end, err := load.StartNoOpServer(w.Dir, w.ChildProcessBinary, w.EnsembleSize, 0)
 		w.Addrs = []string{addr}
 		return end, err
 	}
@@ -105,7 +105,7 @@ func (w *Env) start(ctx context.Context) (end func() error, err error) {
 		spec.Config = servers.MergeConfig(spec.Config, []string{"trustCopiedData=true"})
 	}
 	if w.collector {
-		logCollector(&spec)
+		enableGCLog(&spec)
 	}
 	e, err := servers.StartServers(ctx, spec, w.EnsembleSize)
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 
 // Scenario is a benchmark of one situation, such as a watch fan-out.
 type Scenario struct {
-	Name        string
-	Description string // a one-line description for the help text
-	least, most int    // supported ensemble sizes
-	ceiling     bool   // the scenario also runs against the no-op baseline server
-	collector   bool   // the servers log their garbage collections
-	run         func(context.Context, *Env) ([]Result, error)
+	Name                   string
+	Description            string // a one-line description for the help text
+	minServers, maxServers int    // supported ensemble sizes
+	withBaseline           bool   // the scenario also runs against the no-op baseline server
+	logGC                  bool   // the servers log their garbage collections
+	run                    func(context.Context, *RunEnv) ([]Result, error)
 }
 
 // Scenarios are the scenarios that run by default, in the order in which they are measured.
@@ -43,12 +43,12 @@ func find(name string) (Scenario, bool) {
 	return all[i], true
 }
 
-// Names are the names of the scenarios that run by default on an ensemble of this size.
-func Names(servers int) []string { return namesFor(servers, Scenarios) }
+// DefaultNames are the names of the scenarios that run by default on an ensemble of this size.
+func DefaultNames(ensembleSize int) []string { return namesFor(ensembleSize, Scenarios) }
 
 func namesFor(servers int, scenarios []Scenario) (names []string) {
 	for _, s := range scenarios {
-		if s.least <= servers && servers <= s.most {
+		if s.minServers <= servers && servers <= s.maxServers {
 			names = append(names, s.Name)
 		}
 	}
@@ -62,9 +62,9 @@ type Result struct {
 	Value float64 `json:"value"`
 }
 
-// Env holds the options and the servers of one scenario run. The servers are freshly started and empty, and are killed
+// RunEnv holds the options and the servers of one scenario run. The servers are freshly started and empty, and are killed
 // when the scenario returns.
-type Env struct {
+type RunEnv struct {
 	Options
 	Target  string
 	Addrs   []string          // where clients connect
@@ -74,8 +74,8 @@ type Env struct {
 	collector bool              // the servers log the work of their garbage collector
 }
 
-// Descriptions returns the help text that lists all scenarios, one per line.
-func Descriptions() string {
+// HelpText returns the help text that lists all scenarios, one per line.
+func HelpText() string {
 	var b strings.Builder
 	for _, s := range Scenarios {
 		fmt.Fprintf(&b, "\n  %-12s %s", s.Name, s.Description)

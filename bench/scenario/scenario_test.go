@@ -23,25 +23,25 @@ func TestRow_ReportsWhetherMedianMeetsPerformanceTarget(t *testing.T) {
 		r.add("fan-out", "troupe", []Result{{"last of 1000 told", "ms", v}})
 		r.add("fan-out", "apache", []Result{{"last of 1000 told", "ms", 4 * v}, {"something else", "ms", v}})
 	}
-	if len(r.Rows) != 2 || math.Abs(r.Rows[0].Ratio()-0.25) > 1e-9 || r.Rows[1].Ratio() != 0 {
+	if len(r.Rows) != 2 || math.Abs(r.Rows[0].RatioToApache()-0.25) > 1e-9 || r.Rows[1].RatioToApache() != 0 {
 		t.Fatalf("got %+v; want two rows with ratios 0.25 and 0", r.Rows)
 	}
 	for scale, want := range map[float64]string{1: "<= 0.33: met", 10: "<= 0.33: not met"} {
-		row := Row{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {10 * scale}, "apache": {40}}}
-		if row.wanted() != want {
-			t.Errorf("%q, not %q", row.wanted(), want)
+		row := MetricResults{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {10 * scale}, "apache": {40}}}
+		if row.goalCell() != want {
+			t.Errorf("%q, not %q", row.goalCell(), want)
 		}
 	}
 	for ceiling, want := range map[float64]string{10: "<= 1.25 x the ceiling: not met (2.00)", 16: "<= 1.25 x the ceiling: met (1.25)"} {
-		row := Row{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {20}, "apache": {40}, "ceiling": {ceiling}}}
-		if row.wanted() != want {
-			t.Errorf("%q, not %q", row.wanted(), want)
+		row := MetricResults{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {20}, "apache": {40}, "ceiling": {ceiling}}}
+		if row.goalCell() != want {
+			t.Errorf("%q, not %q", row.goalCell(), want)
 		}
 	}
-	if aim, is := (&Row{Scenario: "checkpoints", Name: "1000000 znodes, 9 sets/s: p99.9"}).aim(); !is || aim != 0.2 {
+	if aim, is := (&MetricResults{Scenario: "checkpoints", Name: "1000000 znodes, 9 sets/s: p99.9"}).goal(); !is || aim != 0.2 {
 		t.Errorf("aim %v, %v; want 0.2", aim, is)
 	}
-	if w := r.Rows[1].wanted(); w != "-" {
+	if w := r.Rows[1].goalCell(); w != "-" {
 		t.Errorf("wanted: %q", w)
 	}
 	var b bytes.Buffer
@@ -97,11 +97,11 @@ func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 	}
 	binary := servertest.TroupeBinary(t)
 	small := Defaults()
-	small.Targets, small.Rounds, small.Binary, small.HelperBinary = []string{"troupe", "ceiling"}, 1, binary, binary
+	small.Targets, small.Rounds, small.Binary, small.ChildProcessBinary = []string{"troupe", "ceiling"}, 1, binary, binary
 	small.Watchers, small.Sessions, small.LockContenders, small.Znodes = []int{7}, 20, 3, []int{10, 50}
 	small.OverloadKinds = []string{"writes-share", "long-lists"}
-	small.Rate, small.Duration, small.SettleTimeout = 500, 300*time.Millisecond, 300*time.Millisecond
-	small.Config = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
+	small.Rate, small.Duration, small.StableMemoryTimeout = 500, 300*time.Millisecond, 300*time.Millisecond
+	small.ExtraConfig = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
 	for _, test := range []struct {
 		scenario string
 		servers  int
@@ -123,8 +123,8 @@ func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 				if test.scenario == "fan-out" {
 					targets = 2
 				}
-				for _, v := range row.Values {
-					if len(row.Values) != targets || len(v) != 1 || v[0] <= 0 && row.Unit == "ms" {
+				for _, v := range row.ValuesByTarget {
+					if len(row.ValuesByTarget) != targets || len(v) != 1 || v[0] <= 0 && row.Unit == "ms" {
 						t.Errorf("got %+v; want one positive value per target", row)
 					}
 				}

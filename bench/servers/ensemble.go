@@ -45,11 +45,11 @@ type Ensemble struct {
 	Servers []*Server
 
 	spec   EnsembleSpec
-	layout Layout
+	layout EnsembleLayout
 }
 
 // NewEnsemble writes the myid files of an ensemble, and starts no server.
-func NewEnsemble(spec EnsembleSpec, layout Layout) (*Ensemble, error) {
+func NewEnsemble(spec EnsembleSpec, layout EnsembleLayout) (*Ensemble, error) {
 	e := &Ensemble{Servers: make([]*Server, len(layout.Members)), spec: spec, layout: layout}
 	for i := range e.Servers {
 		if err := e.identify(i); err != nil {
@@ -69,12 +69,12 @@ func StartEnsemble(ctx context.Context, spec EnsembleSpec) (*Ensemble, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := NewEnsemble(spec, Layout{Members: members})
+	e, err := NewEnsemble(spec, EnsembleLayout{Members: members})
 	if err != nil {
 		return nil, err
 	}
 	for i := range e.Servers {
-		if e.Servers[i], err = prepare(e.SpecOf(i)); err != nil {
+		if e.Servers[i], err = prepare(e.ServerSpec(i)); err != nil {
 			return nil, err
 		}
 	}
@@ -98,13 +98,13 @@ func StartServers(ctx context.Context, spec ServerSpec, servers int) (*Ensemble,
 
 // Start writes the zoo.cfg of the servers with the given indexes (all by default), starts them in parallel, and waits
 // until each serves. It skips servers that are already running. If one server fails to start, the others keep running.
-func (e *Ensemble) Start(ctx context.Context, which ...int) error {
-	return e.start(ctx, false, which)
+func (e *Ensemble) Start(ctx context.Context, indexes ...int) error {
+	return e.start(ctx, false, indexes)
 }
 
 // StartWithoutWaitingForQuorum is Start for servers that cannot serve yet: it waits only until they accept connections.
-func (e *Ensemble) StartWithoutWaitingForQuorum(ctx context.Context, which ...int) error {
-	return e.start(ctx, true, which)
+func (e *Ensemble) StartWithoutWaitingForQuorum(ctx context.Context, indexes ...int) error {
+	return e.start(ctx, true, indexes)
 }
 
 func (e *Ensemble) start(ctx context.Context, listenOnly bool, which []int) error {
@@ -125,8 +125,8 @@ func (e *Ensemble) start(ctx context.Context, listenOnly bool, which []int) erro
 }
 
 func (e *Ensemble) startOne(ctx context.Context, i int, listenOnly bool) error {
-	spec := e.SpecOf(i)
-	spec.ListenOnly = listenOnly
+	spec := e.ServerSpec(i)
+	spec.WaitOnlyForPort = listenOnly
 	s, err := Start(ctx, spec)
 	if err != nil {
 		return fmt.Errorf("server.%d: %w", i+1, err)
@@ -188,7 +188,7 @@ func (e *Ensemble) Addrs() string {
 func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	var leading []int
 	err := poll(ctx, nil, func(context.Context) error {
-		if leading = e.ResponsiveInMode(ctx, "leader"); len(leading) != 1 {
+		if leading = e.ResponsiveServersInMode(ctx, "leader"); len(leading) != 1 {
 			return fmt.Errorf("%d servers lead", len(leading))
 		}
 		return nil
@@ -199,8 +199,8 @@ func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	return leading[0], nil
 }
 
-// ResponsiveInMode is like ServersInMode, but skips servers that do not answer within 200 ms, such as paused ones.
-func (e *Ensemble) ResponsiveInMode(ctx context.Context, mode string) []int {
+// ResponsiveServersInMode is like ServersInMode, but skips servers that do not answer within 200 ms, such as paused ones.
+func (e *Ensemble) ResponsiveServersInMode(ctx context.Context, mode string) []int {
 	const waitTimeout = 200 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()

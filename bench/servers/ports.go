@@ -25,8 +25,8 @@ var claims struct {
 	held map[int]net.PacketConn
 }
 
-// ClaimPort claims a TCP port of 127.0.0.1. It fails if another process has claimed the port or listens on it.
-func ClaimPort(port int) error {
+// ReservePort claims a TCP port of 127.0.0.1. It fails if another process has claimed the port or listens on it.
+func ReservePort(port int) error {
 	claim, err := net.ListenPacket("udp", address(port))
 	if err != nil {
 		return fmt.Errorf("claim port %d: %w", port, err)
@@ -71,15 +71,15 @@ func ReleasePorts(ports ...int) {
 func freePort() (port int, err error) {
 	for range portTries {
 		port = lowestPort + rand.IntN(highestPort-lowestPort+1)
-		if err = ClaimPort(port); err == nil {
+		if err = ReservePort(port); err == nil {
 			return port, nil
 		}
 	}
 	return 0, fmt.Errorf("no free port after %d tries: %w", portTries, err)
 }
 
-// FreePorts claims n TCP ports of 127.0.0.1 on which nobody listens.
-func FreePorts(n int) ([]int, error) {
+// ReserveFreePorts claims n TCP ports of 127.0.0.1 on which nobody listens.
+func ReserveFreePorts(n int) ([]int, error) {
 	var ports []int
 	for range n {
 		port, err := freePort()

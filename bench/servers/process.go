@@ -51,9 +51,9 @@ type ServerSpec struct {
 	ClassPath string
 	// JVMHeap is the JVM's -Xmx, "512m" if empty. Apache only.
 	JVMHeap string
-	// ListenOnly lets Start and Restart return when the port accepts connections, even if the server does not
+	// WaitOnlyForPort lets Start and Restart return when the port accepts connections, even if the server does not
 	// serve yet. It is for servers whose ensemble has no majority yet, and for those that refuse four-letter words.
-	ListenOnly bool
+	WaitOnlyForPort bool
 	// Host is the server's address for clients; 127.0.0.1 if empty.
 	Host string
 	// EnterNamespace, if not nil, is called on the thread that then starts the process. It may move the thread into a
@@ -189,7 +189,7 @@ func (s *Server) launch(ctx context.Context) error {
 		return err
 	}
 	ready := s.WaitServing
-	if s.spec.ListenOnly {
+	if s.spec.WaitOnlyForPort {
 		ready = s.WaitListening
 	}
 	if err := ready(ctx); err != nil {
@@ -210,7 +210,7 @@ func spawnServer(spec ServerSpec, logPath string) (*subprocess.Child, error) {
 	}
 	defer out.Close() // the child process has its own copy of the descriptor
 	cmd.Stdout, cmd.Stderr = out, out
-	return subprocess.SpawnFrom(spec.EnterNamespace, cmd)
+	return subprocess.SpawnWithThreadSetup(spec.EnterNamespace, cmd)
 }
 
 // LogTail is the last 4 KiB of the log, for errors.

@@ -198,7 +198,7 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 		t.Fatalf("signal to server %d: %v, want ESRCH for a killed process", pid, err)
 	}
 
-	spec.ListenOnly = true
+	spec.WaitOnlyForPort = true
 	mustStart(t, spec)
 }
 
@@ -319,12 +319,12 @@ func TestClaimPort_IsUsableDuringConcurrentForks(t *testing.T) {
 
 func TestClaimPort_RefusesSecondClaim(t *testing.T) {
 	t.Parallel()
-	ports, err := FreePorts(3)
+	ports, err := ReserveFreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, port := range ports {
-		if err := ClaimPort(port); err == nil {
+		if err := ReservePort(port); err == nil {
 			t.Errorf("port %d was claimed twice", port)
 		}
 		l, err := net.Listen("tcp", address(port))

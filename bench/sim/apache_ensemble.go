@@ -14,15 +14,15 @@ import (
 // apacheEnsemble models the Apache ZooKeeper ensemble that the servers follow before the takeover. Only its leader is
 // modelled; replication among the Apache servers is not simulated.
 type apacheEnsemble struct {
-	w         *world
-	log       []peermsg.ApacheTxn // the records that the Apache leaders have proposed
-	done      int                 // number of committed records in log
-	inherited int                 // number of records that the current leader had when it was elected
-	epoch     wire.Epoch
-	leads     bool
-	backed    bool // a quorum has acknowledged the leader's history
-	weak      bool // the leader lacked a quorum at its last tick
-	lines     []*apacheConn
+	w            *world
+	log          []peermsg.ApacheTxn // the records that the Apache leaders have proposed
+	done         int                 // number of committed records in log
+	inherited    int                 // number of records that the current leader had when it was elected
+	epoch        wire.Epoch
+	leads        bool
+	hasQuorum    bool // a quorum has acknowledged the leader's history
+	lackedQuorum bool // the leader lacked a quorum at its last tick
+	conns        []*apacheConn
 }
 
 // apacheConn is a Troupe server's connection to the leader of the Apache ZooKeeper ensemble.
@@ -49,25 +49,25 @@ func newApacheEnsemble(w *world) *apacheEnsemble {
 	return o
 }
 
-// ends reports whether a record is the cutover from the Apache ensemble to Troupe: a reconfiguration, or a cutover
+// isCutover reports whether a record is the cutover from the Apache ensemble to Troupe: a reconfiguration, or a cutover
 // marker.
-func ends(t *peermsg.ApacheTxn) bool {
-	return len(t.Servers) > 0 || apache.IsMarker(t.Session, apache.MarkerCutover)
+func isCutover(t *peermsg.ApacheTxn) bool {
+	return len(t.ReconfigMembers) > 0 || apache.IsMarkerSession(t.Session, apache.MarkerCutover)
 }
 
 // dissolved reports whether the Apache ensemble has committed a reconfiguration that removes all its servers.
 func (o *apacheEnsemble) dissolved() bool {
-	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return len(t.Servers) > 0 })
+	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return len(t.ReconfigMembers) > 0 })
 }
 
-// over reports whether the Apache ensemble has committed the cutover to the Troupe servers.
-func (o *apacheEnsemble) over() bool {
-	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return ends(&t) })
+// hasCutOver reports whether the Apache ensemble has committed the cutover to the Troupe servers.
+func (o *apacheEnsemble) hasCutOver() bool {
+	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return isCutover(&t) })
 }
 
 // pending returns the index of an uncommitted reconfiguration, or -1.
 func (o *apacheEnsemble) pending() int {
-	return slices.IndexFunc(o.log, func(t peermsg.ApacheTxn) bool { return len(t.Servers) > 0 && t.Zxid > o.committed() })
+	return slices.IndexFunc(o.log, func(t peermsg.ApacheTxn) bool { return len(t.ReconfigMembers) > 0 && t.Zxid > o.committed() })
 }
 
 func (o *apacheEnsemble) committed() wire.Zxid {
@@ -79,7 +79,7 @@ func (o *apacheEnsemble) committed() wire.Zxid {
 
 // count returns the number of open connections to running servers for which fits returns true.
 func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
-	for _, l := range o.lines {
+	for _, l := range o.conns {
 		if !l.closed && l.n.acceptsConnections() && fits(l) {
 			n++
 		}
@@ -109,25 +109,25 @@ func (o *apacheEnsemble) elect() {
 		}
 	}
 	o.epoch++
-	o.leads, o.inherited, o.backed, o.lines = true, len(o.log), o.pending() < 0, nil
-	if o.backed {
+	o.leads, o.inherited, o.hasQuorum, o.conns = true, len(o.log), o.pending() < 0, nil
+	if o.hasQuorum {
 		o.done = len(o.log)
 	}
-	if !o.over() { // until the cutover, the invariant checks treat an Apache leader like any Zab primary
-		o.w.chain.primaries = append(o.w.chain.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
+	if !o.hasCutOver() { // until the cutover, the invariant checks treat an Apache leader like any Zab primary
+		o.w.history.primaries = append(o.w.history.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
 	}
 	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pending())
 }
 
-// lose simulates the failure of the Apache ensemble's leader.
-func (o *apacheEnsemble) lose() {
+// loseLeader simulates the failure of the Apache ensemble's leader.
+func (o *apacheEnsemble) loseLeader() {
 	if !o.leads {
 		return
 	}
 	o.w.tracef("OLD leader is gone")
 	o.leads = false
-	for _, l := range o.lines {
-		l.hangUp()
+	for _, l := range o.conns {
+		l.close()
 	}
 	o.w.after(o.w.randBetween(100*time.Millisecond, time.Second), o.elect)
 }
@@ -139,11 +139,11 @@ func (o *apacheEnsemble) tick() {
 		return
 	}
 	weak := o.pending() >= 0 && o.count(func(l *apacheConn) bool { return l.votes }) < newServerQuorum
-	if weak && o.weak && o.w.oneIn(10) {
-		o.lose()
+	if weak && o.lackedQuorum && o.w.oneIn(10) {
+		o.loseLeader()
 		return
 	}
-	if o.weak = weak; o.backed && !o.over() {
+	if o.lackedQuorum = weak; o.hasQuorum && !o.hasCutOver() {
 		o.propose(schema.Record{}, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/old%d", len(o.log)), ACL: wire.OpenACL}, nil)
 	}
 }
@@ -155,16 +155,16 @@ func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire
 		last = o.log[k-1].Zxid
 	}
 	r.Zxid, r.ClusterVersion, r.Time = max(last, wire.MakeZxid(o.epoch, 0))+1, schema.MaxClusterVersion, o.w.now.Milliseconds()
-	r.Flags |= schema.FlagRelayed
+	r.Flags |= schema.FlagFromZooKeeper
 	if q != nil {
 		var e wire.Encoder
 		e.EncodeRequest(q)
 		r.Op, r.Request, r.Body = q.Op(), q, e.Bytes()
 	}
-	o.log = append(o.log, peermsg.ApacheTxn{Record: r, Servers: servers})
-	for _, l := range o.lines {
+	o.log = append(o.log, peermsg.ApacheTxn{Record: r, ReconfigMembers: servers})
+	for _, l := range o.conns {
 		if l.synced && l.votes {
-			l.tell(peermsg.PacketProposal, r.Zxid, &o.log[len(o.log)-1])
+			l.send(peermsg.PacketProposal, r.Zxid, &o.log[len(o.log)-1])
 		}
 	}
 	o.w.after(o.w.randUpTo(o.w.params.lag+o.w.params.disk), o.commit)
@@ -172,24 +172,24 @@ func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire
 
 // commit commits the proposals that have a quorum.
 func (o *apacheEnsemble) commit() {
-	for o.leads && o.backed && o.done < len(o.log) {
+	for o.leads && o.hasQuorum && o.done < len(o.log) {
 		t := &o.log[o.done]
-		if len(t.Servers) > 0 && o.count(func(l *apacheConn) bool { return l.votes && l.acked >= t.Zxid }) < newServerQuorum {
+		if len(t.ReconfigMembers) > 0 && o.count(func(l *apacheConn) bool { return l.votes && l.acked >= t.Zxid }) < newServerQuorum {
 			return
 		}
 		o.done++
-		if o.w.result.Leaderships > 0 && !o.over() {
+		if o.w.result.ElectedLeaders > 0 && !o.hasCutOver() {
 			o.w.fail(OneLeader, "the Apache ensemble commits %v, although the Troupe servers have their own leader", t.Zxid)
 		}
-		for _, l := range o.lines {
+		for _, l := range o.conns {
 			switch {
 			case l.synced && l.votes:
-				l.tell(peermsg.PacketCommit, t.Zxid, nil)
+				l.send(peermsg.PacketCommit, t.Zxid, nil)
 			case l.synced:
-				l.tell(peermsg.PacketInform, t.Zxid, t)
+				l.send(peermsg.PacketInform, t.Zxid, t)
 			}
 		}
-		if len(t.Servers) > 0 {
+		if len(t.ReconfigMembers) > 0 {
 			o.resign()
 		}
 	}
@@ -198,91 +198,91 @@ func (o *apacheEnsemble) commit() {
 // resign steps the leader down once its own removal is committed. Packets in flight still arrive.
 func (o *apacheEnsemble) resign() {
 	o.leads = false
-	for _, l := range o.lines {
-		l.carry(1, l.hangUp)
+	for _, l := range o.conns {
+		l.schedule(1, l.close)
 	}
 }
 
-// heard handles a packet that the Apache leader receives from a Troupe server.
-func (o *apacheEnsemble) heard(l *apacheConn, p *peermsg.Packet) {
+// handlePacket handles a packet that the Apache leader receives from a Troupe server.
+func (o *apacheEnsemble) handlePacket(l *apacheConn, p *peermsg.Packet) {
 	switch p.Kind {
 	case peermsg.PacketFollowerInfo, peermsg.PacketObserverInfo:
 		l.votes = p.Kind == peermsg.PacketFollowerInfo
-		l.tell(peermsg.PacketLeaderInfo, wire.MakeZxid(o.epoch, 0), nil)
+		l.send(peermsg.PacketLeaderInfo, wire.MakeZxid(o.epoch, 0), nil)
 	case peermsg.PacketAckEpoch:
-		o.bring(l, p.Zxid)
+		o.syncLearner(l, p.Zxid)
 	case peermsg.PacketAck:
 		l.acked = max(l.acked, p.Zxid)
 		if p.Zxid.Counter() == 0 {
 			l.ready = true
-			o.admit()
+			o.sendUpToDate()
 		}
 		o.commit()
 	case peermsg.PacketRequest:
 		d := wire.NewDecoder(p.Data)
-		o.asked(wire.SessionID(d.Int64()), wire.Xid(d.Int32()), wire.OpCode(d.Int32()))
+		o.handleRequest(wire.SessionID(d.Int64()), wire.Xid(d.Int32()), wire.OpCode(d.Int32()))
 	}
 }
 
-// bring synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
+// syncLearner synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
 // treats its initial history as committed, although others may lack it.
-func (o *apacheEnsemble) bring(l *apacheConn, last wire.Zxid) {
+func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
 	from, common, committed := 0, wire.Zxid(0), max(o.done, o.inherited)
 	for ; from < committed && o.log[from].Zxid <= last; from++ {
 		common = o.log[from].Zxid
 	}
 	if common == last {
-		l.tell(peermsg.PacketDiff, last, nil)
+		l.send(peermsg.PacketDiff, last, nil)
 	} else {
-		l.tell(peermsg.PacketTrunc, common, nil)
+		l.send(peermsg.PacketTrunc, common, nil)
 	}
 	for i := from; i < len(o.log); i++ {
 		if i < committed || l.votes {
-			l.tell(peermsg.PacketProposal, o.log[i].Zxid, &o.log[i])
+			l.send(peermsg.PacketProposal, o.log[i].Zxid, &o.log[i])
 		}
 		if i < committed {
-			l.tell(peermsg.PacketCommit, o.log[i].Zxid, nil)
+			l.send(peermsg.PacketCommit, o.log[i].Zxid, nil)
 		}
 	}
 	l.synced = true
-	l.tell(peermsg.PacketNewLeader, wire.MakeZxid(o.epoch, 0), nil)
+	l.send(peermsg.PacketNewLeader, wire.MakeZxid(o.epoch, 0), nil)
 }
 
-// admit sends UPTODATE once a quorum has the leader's history.
-func (o *apacheEnsemble) admit() {
-	if !o.backed && o.count(func(l *apacheConn) bool { return l.votes && l.ready }) >= newServerQuorum {
-		o.backed, o.done = true, o.inherited
+// sendUpToDate sends UPTODATE once a quorum has the leader's history.
+func (o *apacheEnsemble) sendUpToDate() {
+	if !o.hasQuorum && o.count(func(l *apacheConn) bool { return l.votes && l.ready }) >= newServerQuorum {
+		o.hasQuorum, o.done = true, o.inherited
 	}
-	for _, l := range o.lines {
-		if o.backed && l.ready && !l.upToDate {
+	for _, l := range o.conns {
+		if o.hasQuorum && l.ready && !l.upToDate {
 			l.upToDate = true
-			l.tell(peermsg.PacketUpToDate, 0, nil)
+			l.send(peermsg.PacketUpToDate, 0, nil)
 		}
 	}
-	if o.backed && o.dissolved() {
+	if o.hasQuorum && o.dissolved() {
 		o.resign()
 	}
 }
 
-// asked handles a request that a Troupe server has forwarded to the Apache leader.
-func (o *apacheEnsemble) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
+// handleRequest handles a request that a Troupe server has forwarded to the Apache leader.
+func (o *apacheEnsemble) handleRequest(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	r := schema.Record{Session: session, Cxid: cxid}
 	switch {
-	case !o.backed || o.pending() >= 0:
+	case !o.hasQuorum || o.pending() >= 0:
 	case op == wire.OpCreateSession:
-		o.propose(r, &wire.CreateSession{Timeout: apache.MarkerTimeout, Password: make([]byte, wire.PasswordSize)}, nil)
+		o.propose(r, &wire.CreateSession{Timeout: apache.MarkerSessionTimeoutMillis, Password: make([]byte, wire.PasswordSize)}, nil)
 	case op == wire.OpReconfig:
 		f, servers := schema.FailedWrite{Codes: []wire.ErrorCode{wire.NewConfigNoQuorum}}, []wire.ServerID(nil)
 		if o.count(func(l *apacheConn) bool { return l.votes && l.upToDate }) >= newServerQuorum {
-			f.Codes[0], servers = wire.OK, o.w.successors()
+			f.Codes[0], servers = wire.OK, o.w.takeoverServerIDs()
 		}
 		r.Op, r.Body = wire.OpError, f.Bytes()
 		o.propose(r, nil, servers)
 	}
 }
 
-// carry schedules f at one end of the connection (0 is the leader, 1 the server), after all packets sent earlier.
-func (l *apacheConn) carry(side int, f func()) {
+// schedule schedules f at one end of the connection (0 is the leader, 1 the server), after all packets sent earlier.
+func (l *apacheConn) schedule(side int, f func()) {
 	w := l.n.w
 	l.free[side] = max(l.free[side], w.now+w.randUpTo(w.params.lag))
 	w.at(l.free[side], func() {
@@ -292,18 +292,18 @@ func (l *apacheConn) carry(side int, f func()) {
 	})
 }
 
-// tell sends a packet to the server.
-func (l *apacheConn) tell(k peermsg.PacketKind, z wire.Zxid, t *peermsg.ApacheTxn) {
+// send sends a packet to the server.
+func (l *apacheConn) send(k peermsg.PacketKind, z wire.Zxid, t *peermsg.ApacheTxn) {
 	h := apache.Received{Packet: &peermsg.Packet{Kind: k, Zxid: z}}
 	if t != nil {
 		own := *t
 		h.Txn = &own
 	}
-	l.carry(1, func() { l.n.do(l.inc, func() { l.n.receiveFromOld(l, h) }) })
+	l.schedule(1, func() { l.n.do(l.inc, func() { l.n.receiveFromOld(l, h) }) })
 }
 
-// hangUp closes the connection.
-func (l *apacheConn) hangUp() {
+// close closes the connection.
+func (l *apacheConn) close() {
 	if !l.closed {
 		l.closed = true
 		l.n.do(l.inc, func() { l.n.oldLeaderLost(l) })

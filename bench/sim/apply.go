@@ -15,25 +15,25 @@ import (
 // apply applies a record, and answers the client requests and digest requests that wait for it.
 func (n *node) apply(r *schema.Record) {
 	r = n.asSeenByBinary(r)
-	out := n.applyInSlices(n.w.o.Mutation.applied(n, r))
+	out := n.applyInChunks(n.w.o.PlantedBug.alterRecord(n, r))
 	if out.Panic != nil {
-		n.w.fail(Soundness, "%v: evaluating %v: %v", n, r.Zxid, out.Panic)
+		n.w.fail(NoPanicOrDecodeError, "%v: evaluating %v: %v", n, r.Zxid, out.Panic)
 	}
 	n.w.checkApplied(n, r, out)
 	n.deliver()
 	for len(n.probed) > 0 && n.probed[0] <= r.Zxid {
 		z := n.probed[0]
 		n.probed = n.probed[1:]
-		n.tellDigest(z)
+		n.answerDigestRequest(z)
 	}
 }
 
 // reads are the opcodes of the simulated clients' read requests.
 var reads = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
 
-// applyInSlices applies records with an odd zxid incrementally, in minimal chunks, and answers waiting reads between
+// applyInChunks applies records with an odd zxid incrementally, in minimal chunks, and answers waiting reads between
 // the chunks. A real server does that only for records that change many znodes.
-func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
+func (n *node) applyInChunks(r *schema.Record) znode.Outcome {
 	if r.Zxid%2 == 0 {
 		return n.responder.Apply(r)
 	}
@@ -51,20 +51,20 @@ func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 	}
 }
 
-// tellDigest answers a leader's digest request once its zxid has been applied.
-func (n *node) tellDigest(z wire.Zxid) {
+// answerDigestRequest answers a leader's digest request once its zxid has been applied.
+func (n *node) answerDigestRequest(z wire.Zxid) {
 	if z > n.tree.AppliedZxid() {
 		n.probed = append(n.probed, z)
 		return
 	}
 	if d, ok := n.responder.Digest(z); ok && n.follower != nil {
-		n.send(n.leaderID, &peermsg.Digest{JoinID: n.join, Zxid: d.Zxid, Value: d.Value})
+		n.send(n.leaderID, &peermsg.Digest{JoinAttemptID: n.join, Zxid: d.Zxid, Value: d.Value})
 	}
 }
 
-// probe starts a comparison of tree digests, if this server is the leader.
-func (n *node) probe() {
-	if n.leader != nil && n.sessions.HasBegun() && n.w.o.Mutation != NeverCompareDigests {
+// startDigestCheck starts a comparison of tree digests, if this server is the leader.
+func (n *node) startDigestCheck() {
+	if n.leader != nil && n.sessions.IsInitialized() && n.w.o.PlantedBug != NeverCompareDigests {
 		n.step(zab.OwnDigest{Zxid: n.tree.AppliedZxid(), Value: n.tree.Digest()})
 	}
 }
@@ -75,7 +75,7 @@ func (n *node) corruptTree() {
 	n.corrupt = true
 	last := &schema.Record{Zxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion()}
 	corrupted := copyAt(n.tree, last.Zxid-1)
-	corrupted.ApplyTxn(last, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangePut, Path: "/zookeeper/quota",
+	corrupted.ApplyTxn(last, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangeMetadata, Path: "/zookeeper/quota",
 		Node: &schema.Znode{Data: []byte("spoilt"), ACL: &wire.OpenACL}}}}, nil)
 	*n.tree = *corrupted // overwrite in place, because the responder holds a pointer to the tree
 }
@@ -83,13 +83,13 @@ func (n *node) corruptTree() {
 // transfer sends a snapshot of the current tree to a learner, in several chunks.
 func (n *node) transfer(f zab.SendSnapshot) {
 	s := &state{tree: clone(n.tree), zxid: n.tree.AppliedZxid(), index: n.index, last: n.delivered}
-	if n.w.operating != nil { // like a real leader, which may then send less than the learner has logged
+	if n.w.operatorState != nil { // like a real leader, which may then send less than the learner has logged
 		s = n.disk.state
 	}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
 	n.w.summarize("server %d gets a snapshot from server %d, at %v", f.Peer, n.id, s.zxid)
-	n.w.chain.states[f.JoinID] = s
-	n.send(f.Peer, &peermsg.SnapshotBegin{JoinID: f.JoinID, Zxid: s.zxid, Digest: s.tree.Digest()})
+	n.w.history.states[f.JoinID] = s
+	n.send(f.Peer, &peermsg.SnapshotBegin{JoinAttemptID: f.JoinID, Zxid: s.zxid, Digest: s.tree.Digest()})
 	term, pieces := n.roleID, 1+n.w.rnd.IntN(5)
 	var next func()
 	next = func() {
@@ -97,7 +97,7 @@ func (n *node) transfer(f zab.SendSnapshot) {
 			return
 		}
 		pieces--
-		n.send(f.Peer, &peermsg.SnapshotChunk{JoinID: f.JoinID, Last: pieces == 0})
+		n.send(f.Peer, &peermsg.SnapshotChunk{JoinAttemptID: f.JoinID, Last: pieces == 0})
 		if pieces > 0 {
 			n.after(n.w.randUpTo(100*time.Millisecond), next)
 		}
@@ -105,18 +105,18 @@ func (n *node) transfer(f zab.SendSnapshot) {
 	n.after(n.w.randUpTo(100*time.Millisecond), next)
 }
 
-// stateReceived stores a snapshot once all chunks have arrived, and restarts the server from it.
-func (n *node) stateReceived(m *peermsg.SnapshotChunk) {
-	if !n.receiving || m.JoinID != n.join {
+// snapshotChunkReceived stores a snapshot once all chunks have arrived, and restarts the server from it.
+func (n *node) snapshotChunkReceived(m *peermsg.SnapshotChunk) {
+	if !n.receiving || m.JoinAttemptID != n.join {
 		return
 	}
 	if !m.Last {
-		n.w.o.Mutation.partial(n, n.w.chain.states[m.JoinID])
+		n.w.o.PlantedBug.onPartialSnapshot(n, n.w.history.states[m.JoinAttemptID])
 		return
 	}
 	n.receiving = false
 	n.saveReplacedData()
-	n.disk.ask(operation{kind: replacing, state: n.w.chain.states[m.JoinID], history: n.follower.LeaderHistory()})
+	n.disk.ask(operation{kind: replacing, state: n.w.history.states[m.JoinAttemptID], history: n.follower.LeaderHistory()})
 }
 
 // checkpoint writes a checkpoint, and trims the log.

@@ -27,8 +27,8 @@ type memberRuntime struct {
 	locating
 }
 
-// list returns the server's membership configuration and its version.
-func (n *node) list() (serverlist.Membership, wire.Zxid) {
+// membership returns the server's membership configuration and its version.
+func (n *node) membership() (serverlist.Membership, wire.Zxid) {
 	c, version := n.config()
 	return c.list, version
 }
@@ -54,20 +54,20 @@ func (n *node) runAutopilot() {
 	}
 	n.tracef("changes the list: %s", c.Reason)
 	n.w.summarize("server %d changes the membership: %s", n.id, c.Reason)
-	_, version := n.list()
+	_, version := n.membership()
 	q := c.ReconfigRequest(version)
 	n.wanted = n.w.parse(q.NewMembers)
-	n.order([]schema.Record{sessions.NewRequest(0, 0, q)})
+	n.order([]schema.Record{sessions.NewInternalRecord(0, 0, q)})
 	n.w.maybeCrash(n)
 }
 
 // view returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
 func (n *node) view() autopilot.LeaderView {
 	c, version := n.config()
-	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), LastID: c.list.LastID, NotFinal: !n.w.o.Mutation.final(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
+	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID, NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
 	for i, s := range c.list.Servers {
 		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
-		v.LastID = max(v.LastID, s.ID)
+		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	v.AddressChanges, v.MembershipNotLogged = n.moves, n.disk.restore.ID != "" && version == 0
 	if !n.leader.Serving() {
@@ -78,14 +78,14 @@ func (n *node) view() autopilot.LeaderView {
 
 // validateAutopilotReconfig validates a reconfig request of the autopilot, as the tree does in a real server.
 func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated {
-	list, version := n.list()
-	v := zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: list.String()}}
+	list, version := n.membership()
+	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list.String()}}
 	if !config.MatchesConfigVersion(q.ConfigID, version) {
 		v.Err = wire.BadVersion
 		return v
 	}
 	var err error
-	if v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsIDs: true}); err != nil {
+	if v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsServerIDs: true}); err != nil {
 		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)
 	}
 	return v
@@ -96,13 +96,13 @@ func (n *node) storeMemberState(serves bool, servedFor time.Duration) {
 	if !n.managed || n.standalone {
 		return
 	}
-	if n.w.o.Mutation == ForgetLeaveRequest {
-		servedFor = bootstrap.LeaveExpiry
+	if n.w.o.PlantedBug == ForgetLeaveRequest {
+		servedFor = bootstrap.LeaveRequestExpiry
 	}
 	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
 		c, version := n.config()
-		if n.disk.memberState.Observe(bootstrap.Observation{Servers: c.text, InMembership: slices.Contains(c.quorum.AllServers(), n.id),
-			Final: serves && n.w.o.Mutation.final(version, n.tree.AppliedZxid()), ServedFor: servedFor, Leaving: n.leaving}) {
+		if n.disk.memberState.Observe(bootstrap.MembershipObservation{Config: c.text, InMembership: slices.Contains(c.quorum.AllServers(), n.id),
+			ConfigIsFinal: serves && n.w.o.PlantedBug.isConfigFinal(version, n.tree.AppliedZxid()), ServedFor: servedFor, Leaving: n.leaving}) {
 			n.restart()
 		}
 	})

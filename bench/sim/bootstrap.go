@@ -63,14 +63,14 @@ func (n *node) serverLine() string { return n.address() + ":3888;0.0.0.0:2181" }
 // instead.
 func (n *node) loadMemberState() {
 	w, p := n.w, &n.disk.memberState
-	if n.bootstrapper, n.memberRuntime = nil, (memberRuntime{}); n.standalone || !n.managed && w.operating != nil && !n.isClone {
+	if n.bootstrapper, n.memberRuntime = nil, (memberRuntime{}); n.standalone || !n.managed && w.operatorState != nil && !n.isClone {
 		n.id = wire.ServerID(n.host)
 	}
 	if !n.managed || n.standalone {
 		return
 	}
 	if p.ServerID != 0 && (!p.HasLeft || n.trusted) {
-		n.id, n.file = p.ServerID, w.parse(p.Config).Quorum()
+		n.id, n.file = p.ServerID, w.parse(p.Config).QuorumConfig()
 		n.startLocating()
 		return
 	}
@@ -80,17 +80,17 @@ func (n *node) loadMemberState() {
 	last, _ := n.disk.log.last()
 	info := peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: n.size, HasData: last != 0 && !p.HasLeft}
 	if n.onlyRestored() && !p.HasLeft {
-		info.HasData, info.Imported, info.Restore = false, true, n.disk.restore
+		info.HasData, info.DataImported, info.Restore = false, true, n.disk.restore
 	}
-	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trusted || w.o.Mutation == WipedServerKeepsID)
-	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.ListenTime(probeInterval)
+	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trusted || w.o.PlantedBug == WipedServerKeepsID)
+	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.StartupProbeWait(probeInterval)
 }
 
 func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.slot) }
 
-// round resolves ensemble.servers, and probes all addresses.
-func (n *node) round() {
-	r := bootstrap.DiscoveryRound{ServerLine: n.serverLine(), AwaitingProbes: n.now() < n.listenUntil}
+// discoveryRound resolves ensemble.servers, and probes all addresses.
+func (n *node) discoveryRound() {
+	r := bootstrap.DiscoveryRound{ServerLine: n.serverLine(), InStartupGrace: n.now() < n.listenUntil}
 	addresses, ok := n.w.lookUp(n.discoveryAddresses())
 	seeds := len(addresses)
 	addresses = slices.Concat(addresses, n.callers)
@@ -98,12 +98,12 @@ func (n *node) round() {
 		r.DiscoveryError = "no answer"
 	}
 	if len(addresses) == 0 {
-		n.after(n.w.randUpTo(exchangeTimeout), func() { n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r))) })
+		n.after(n.w.randUpTo(exchangeTimeout), func() { n.decide(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r))) })
 	}
 	for i, address := range addresses {
 		n.exchangeNodeInfo(address, n.info, func(c *peermsg.NodeInfo) {
-			if r.Answers = append(r.Answers, bootstrap.Answer{Address: address, NodeInfo: c, FromCaller: i >= seeds}); len(r.Answers) == len(addresses) {
-				n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r)))
+			if r.Answers = append(r.Answers, bootstrap.ProbeResult{Address: address, NodeInfo: c, LearnedFromProbe: i >= seeds}); len(r.Answers) == len(addresses) {
+				n.decide(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r)))
 			}
 		})
 	}
@@ -112,7 +112,7 @@ func (n *node) round() {
 // decide performs a step of the bootstrap, with the same driver that a real server uses.
 func (n *node) decide(step bootstrap.Step) {
 	n.tracef("at %s: %T%+v", n.address(), step, step)
-	bootstrap.Perform(n.bootstrapper, &n.disk.memberState, n, step)
+	bootstrap.PerformStep(n.bootstrapper, &n.disk.memberState, n, step)
 }
 
 // PersistState implements bootstrap.Host. The state is durable at once, but the server may crash before it announces
@@ -122,7 +122,7 @@ func (n *node) PersistState() { n.w.maybeCrash(n) }
 // Join implements bootstrap.Host.
 func (n *node) Join(leader string, info peermsg.NodeInfo) {
 	n.info = info
-	n.exchangeNodeInfo(leader, info, func(c *peermsg.NodeInfo) { n.decide(n.bootstrapper.JoinAnswered(leader, c, "")) })
+	n.exchangeNodeInfo(leader, info, func(c *peermsg.NodeInfo) { n.decide(n.bootstrapper.OnJoinResponse(leader, c, "")) })
 }
 
 // Restart implements bootstrap.Host.
@@ -138,7 +138,7 @@ func (n *node) ReportWait(w bootstrap.Wait) { n.waiting = w }
 func (n *node) NextRound(pause time.Duration) {
 	n.after(pause+n.w.randUpTo(2*n.w.params.disk), func() {
 		n.info = n.bootstrapper.NodeInfo()
-		n.round()
+		n.discoveryRound()
 	})
 }
 
@@ -186,7 +186,7 @@ func (n *node) answer(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 
 // leaderAddress returns the address of the server's leader, "" if it has none.
 func (n *node) leaderAddress() string {
-	list, _ := n.list()
+	list, _ := n.membership()
 	if slices.ContainsFunc(list.Servers, func(s serverlist.Server) bool { return s.ID == n.leaderID }) && n.serving {
 		return n.addresses()[n.leaderID]
 	}
@@ -196,14 +196,14 @@ func (n *node) leaderAddress() string {
 // checkServerID checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does
 // not count.
 func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
-	if w.operating != nil {
+	if w.operatorState != nil {
 		w.checkBootstrap(n, b)
 		return
 	}
 	disk := n.disk.memberState.DiskID
-	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).Quorum().QuorumRuleText(), "\n", " "))
-	if len(w.chain.links) == 0 && b.InitialCluster != "" {
-		w.current = w.parse(b.Membership).Quorum()
+	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).QuorumConfig().QuorumRuleText(), "\n", " "))
+	if len(w.history.links) == 0 && b.InitialCluster != "" {
+		w.current = w.parse(b.Membership).QuorumConfig()
 		for id := range w.disks {
 			if number, _ := b.InitialCluster.IDOf(w.disks[id]); number != id {
 				delete(w.disks, id)

@@ -5,45 +5,45 @@ import (
 	"time"
 )
 
-// Check names an invariant.
-type Check string
+// Invariant names an invariant.
+type Invariant string
 
 // The invariants that the simulator checks.
 const (
-	Integrity          Check = "integrity"
-	Agreement          Check = "agreement"
-	TotalOrder         Check = "total order"
-	LocalPrimaryOrder  Check = "local primary order"
-	GlobalPrimaryOrder Check = "global primary order"
-	PrimaryIntegrity   Check = "primary integrity"
-	PrefixConsistency  Check = "prefix consistency"
+	Integrity          Invariant = "integrity"
+	Agreement          Invariant = "agreement"
+	TotalOrder         Invariant = "total order"
+	LocalPrimaryOrder  Invariant = "local primary order"
+	GlobalPrimaryOrder Invariant = "global primary order"
+	PrimaryIntegrity   Invariant = "primary integrity"
+	PrefixConsistency  Invariant = "prefix consistency"
 
-	OneLeader        Check = "one leader"
-	Durability       Check = "durability"
-	Synchronization  Check = "synchronization"
-	EqualTrees       Check = "equal trees"
-	Linearizability  Check = "linearizability"
-	RequestSemantics Check = "requests"
-	SessionSemantics Check = "sessions"
-	WatchSemantics   Check = "events"
-	ClusterVersions  Check = "versions"
-	MembershipSafety Check = "members"
-	Progress         Check = "progress"
-	Soundness        Check = "soundness"
+	OneLeader                 Invariant = "one leader"
+	Durability                Invariant = "durability"
+	Synchronization           Invariant = "synchronization"
+	EqualTrees                Invariant = "equal trees"
+	Linearizability           Invariant = "linearizability"
+	RequestSemantics          Invariant = "requests"
+	SessionSemantics          Invariant = "sessions"
+	WatchSemantics            Invariant = "events"
+	MixedVersionCompatibility Invariant = "versions"
+	MembershipSafety          Invariant = "members"
+	Liveness                  Invariant = "progress"
+	NoPanicOrDecodeError      Invariant = "soundness"
 
-	OneWritableGroup Check = "one writable group"
-	Bootstrap        Check = "bootstrap"
-	SameTree         Check = "same tree"
-	LastCopyKept     Check = "last copy"
-	IntactMajority   Check = "intact majority"
-	RemediesWork     Check = "remedy"
+	NoSplitBrain                Invariant = "one writable group"
+	NoSecondBootstrap           Invariant = "bootstrap"
+	FollowerMatchesLeader       Invariant = "same tree"
+	LastCopyNeverDeleted        Invariant = "last copy"
+	IntactMajorityServes        Invariant = "intact majority"
+	RepairAdviceRestoresService Invariant = "remedy"
 )
 
 // Invariants states each invariant. The first ones are Zab's properties (Junqueira, Reed, Serafini, DSN'11; prefix
 // consistency is from the protocol's TLA+ specification).
 var Invariants = []struct {
-	Check Check
-	What  string
+	Invariant Invariant
+	What      string
 }{
 	{Integrity, "a server delivers only records that a leader has broadcast"},
 	{Agreement, "of any two servers, one has delivered every record that the other has delivered"},
@@ -61,24 +61,24 @@ var Invariants = []struct {
 	{RequestSemantics, "a session's requests are executed in the order in which they were sent, and answered exactly once"},
 	{SessionSemantics, "a session does not expire while its client is alive, and expires soon after its timeout"},
 	{WatchSemantics, "a client gets the watch event before any reply that shows the change"},
-	{ClusterVersions, "servers of different versions interoperate, and apply each record with the same result"},
+	{MixedVersionCompatibility, "servers of different versions interoperate, and apply each record with the same result"},
 	{MembershipSafety, "in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
-	{Progress, "after the last fault, all servers serve and converge to equal trees"},
-	{Soundness, "nothing panics, and everything that a server encodes can be decoded"},
+	{Liveness, "after the last fault, all servers serve and converge to equal trees"},
+	{NoPanicOrDecodeError, "nothing panics, and everything that a server encodes can be decoded"},
 
-	{OneWritableGroup, "ten seconds after the network has healed, at most one of two groups that can discover each other accepts writes"},
-	{Bootstrap, "no server bootstraps an ensemble if its discovery finds a member of another ensemble, or if such a member has probed it"},
-	{SameTree, "a follower serves no data that its leader lacks, whatever its disk held before"},
-	{LastCopyKept, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
-	{IntactMajority, "a majority that no operator mistake has affected serves its data again without manual repair"},
-	{RemediesWork, "following the remedies that unavailable servers recommend restores service, with the data of the unaffected majority"},
+	{NoSplitBrain, "ten seconds after the network has healed, at most one of two groups that can discover each other accepts writes"},
+	{NoSecondBootstrap, "no server bootstraps an ensemble if its discovery finds a member of another ensemble, or if such a member has probed it"},
+	{FollowerMatchesLeader, "a follower serves no data that its leader lacks, whatever its disk held before"},
+	{LastCopyNeverDeleted, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
+	{IntactMajorityServes, "a majority that no operator mistake has affected serves its data again without manual repair"},
+	{RepairAdviceRestoresService, "following the remedies that unavailable servers recommend restores service, with the data of the unaffected majority"},
 }
 
 // Failure is the error of a run that violates an invariant.
 type Failure struct {
-	At      time.Duration
-	Checks  []Check // all invariants that were violated in the same event
-	Message string  // the message of the first violation
+	At       time.Duration
+	Violated []Invariant // all invariants that were violated in the same event
+	Message  string      // the message of the first violation
 }
 
-func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.Message, f.Checks) }
+func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.Message, f.Violated) }

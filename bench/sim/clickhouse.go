@@ -23,7 +23,7 @@ type subtreeAt struct {
 }
 
 // subtreeValue returns the value that the model expects in the ClickHouse test subtree as of zxid z.
-func (c *chain) subtreeValue(z wire.Zxid) string {
+func (c *globalHistory) subtreeValue(z wire.Zxid) string {
 	if i := sort.Search(len(c.subtree), func(i int) bool { return c.subtree[i].zxid > z }); i > 0 {
 		return c.subtree[i-1].value
 	}
@@ -43,9 +43,9 @@ const (
 // announce them, but this client also sends them to servers that implement them and do not announce them yet.
 func (c *client) askKeeper() {
 	w := c.w
-	if c.features == notQueried || c.features == absent && (c.conn.n.maxVersion < schema.ClusterVersionKeeper || w.oneIn(2)) {
+	if c.features == notQueried || c.features == absent && (c.conn.n.maxVersion < schema.ClusterVersionKeeperOps || w.oneIn(2)) {
 		c.features = absent
-		c.ask(op{kind: gettingFeatures, path: znode.FeaturesPath, request: &wire.GetData{Path: znode.FeaturesPath}})
+		c.ask(op{kind: gettingFeatures, path: znode.KeeperFeatureFlagsPath, request: &wire.GetData{Path: znode.KeeperFeatureFlagsPath}})
 		return
 	}
 	if c.onlyReads || w.oneIn(2) {
@@ -109,7 +109,7 @@ func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
 func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 	q, err := wire.DecodeRequest(r.Op, r.Body)
 	if err != nil {
-		w.fail(Soundness, "%v: %v", r.Zxid, err)
+		w.fail(NoPanicOrDecodeError, "%v: %v", r.Zxid, err)
 		return
 	}
 	got := out.Err
@@ -118,18 +118,18 @@ func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 			got = all.Results[i].Err
 		}
 	}
-	want, value := outcome(q, w.chain.subtreeValue(r.Zxid))
+	want, value := outcome(q, w.history.subtreeValue(r.Zxid))
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
-	case r.ClusterVersion < schema.ClusterVersionKeeper && got == wire.OK:
-		w.fail(ClusterVersions, "%v %v is applied, although its cluster version is only %d", r.Zxid, r.Op, r.ClusterVersion)
-	case r.ClusterVersion < schema.ClusterVersionKeeper:
-		w.result.EarlyKeeperWrites++
+	case r.ClusterVersion < schema.ClusterVersionKeeperOps && got == wire.OK:
+		w.fail(MixedVersionCompatibility, "%v %v is applied, although its cluster version is only %d", r.Zxid, r.Op, r.ClusterVersion)
+	case r.ClusterVersion < schema.ClusterVersionKeeperOps:
+		w.result.RejectedKeeperWrites++
 	case got != want:
 		w.fail(Linearizability, "%v %v has the result %v, want %v", r.Zxid, r.Op, got, want)
 	default:
 		w.result.KeeperWrites++
-		w.chain.subtree = append(w.chain.subtree, subtreeAt{r.Zxid, value})
+		w.history.subtree = append(w.history.subtree, subtreeAt{r.Zxid, value})
 	}
 }
 
@@ -139,14 +139,14 @@ func (c *client) keeperAnswered(o *op, a *answer) {
 	case o.kind == gettingFeatures && a.err == wire.OK:
 		c.features = announced
 	case o.kind == building && o.announced && a.err == wire.Unimplemented:
-		c.w.fail(ClusterVersions, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
+		c.w.fail(MixedVersionCompatibility, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
 	case o.kind == listing:
 		results := []wire.Result{{Err: a.err, Body: a.body}}
 		if all, ok := a.body.(*wire.MultiReadReply); ok {
 			results = all.Results
 		}
 		for _, r := range results {
-			if value := c.w.chain.subtreeValue(a.applied); !shows(r, value) {
+			if value := c.w.history.subtreeValue(a.applied); !shows(r, value) {
 				c.w.fail(Linearizability, "client %d lists %s at %v, want the value %q: got %v, %+v", c.id, subtree, a.applied, value, r.Err, r.Body)
 			}
 		}

@@ -50,7 +50,7 @@ func (o *op) frame(w *world) connection.Frame {
 	}
 	var e wire.Encoder
 	e.EncodeRequest(o.request)
-	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, IsLarge: w.oneIn(8)}
+	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, NeedsDryRun: w.oneIn(8)}
 }
 
 // answer holds the fields of a reply that the invariant checks need.
@@ -143,8 +143,8 @@ func (c *client) connect(n *node) {
 	if w.oneIn(4) || w.params.moving {
 		c.conn.slow = w.randUpTo(pick(w, []time.Duration{300, 1500}) * time.Millisecond)
 	}
-	if l := w.chain.sessions[c.session]; l != nil {
-		c.conn.floor = l.latest
+	if l := w.history.sessions[c.session]; l != nil {
+		c.conn.prevGeneration = l.latest
 		if c.timeout < 8000 && w.oneIn(8) { // a client may ask for another timeout when it resumes its session
 			c.timeout *= 2
 		}
@@ -160,7 +160,7 @@ func (c *client) connect(n *node) {
 func (c *client) abandon() {
 	c.tracef("abandons its connection")
 	if k := c.conn; c.w.oneIn(2) {
-		k.toServerDo(k.hungUp)
+		k.toServerDo(k.clientClosed)
 	}
 	c.conn, c.open = nil, nil
 	c.w.result.AbandonedConnections++
@@ -218,7 +218,7 @@ func (c *client) work() {
 			c.createEphemeral()
 		}
 	case n <= 12:
-		r := pick(w, w.chain.registers)
+		r := pick(w, w.history.registers)
 		c.read(r, c.version(r))
 	case n <= 22:
 		c.syncedRead()
@@ -227,7 +227,7 @@ func (c *client) work() {
 	case c.onlyReads:
 		c.syncedRead()
 	default:
-		c.write(pick(w, w.chain.registers))
+		c.write(pick(w, w.history.registers))
 	}
 }
 
@@ -258,7 +258,7 @@ func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
 
 // syncedRead sends a sync and then a read, which must return at least the latest version that any client has seen.
 func (c *client) syncedRead() {
-	r := pick(c.w, c.w.chain.registers)
+	r := pick(c.w, c.w.history.registers)
 	knownVersion := max(r.done, c.version(r))
 	if c.readOnly { // a read-only server may lack other clients' writes
 		knownVersion = c.version(r)

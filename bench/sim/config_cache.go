@@ -24,9 +24,9 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	}
 	list, err := serverlist.Parse(text)
 	if err != nil {
-		w.fail(Soundness, "cannot parse the configuration %q: %v", text, err)
+		w.fail(NoPanicOrDecodeError, "cannot parse the configuration %q: %v", text, err)
 	}
-	c := &parsedConfig{list: list, text: list.String(), quorum: list.Quorum()}
+	c := &parsedConfig{list: list, text: list.String(), quorum: list.QuorumConfig()}
 	for _, s := range list.Servers {
 		c.addresses, c.endpoints = append(c.addresses, s.FirstQuorumAddress()), append(c.endpoints, s.Endpoints())
 	}

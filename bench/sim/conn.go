@@ -17,21 +17,21 @@ import (
 // server.
 type conn struct {
 	connection.Conn
-	n          *node
-	inc        int
-	number     watch.ConnID
-	client     *client
-	password   []byte                   // the password for a new session
-	session    wire.SessionID           // 0 until the client is attached
-	generation schema.SessionGeneration // orders the connections of one session; 0 until the client is attached
-	floor      schema.SessionGeneration // the generation of the session's newest connection when the client connected
-	unread     []connection.Frame       // received requests that will be handled as one batch
-	roleID     int                      // the role (leader or follower) that handles the connection's requests
-	asks       *sessions.Clients        // the session handler of the server's current leader or follower role
-	sent       uint64                   // number of requests sent to the leader; used only by planted bugs
-	closed     bool
-	readOnly   bool // the server was in read-only mode when the client connected
-	local      bool // the connection was attached to a local (not global) session
+	n              *node
+	inc            int
+	number         watch.ConnID
+	client         *client
+	password       []byte                   // the password for a new session
+	session        wire.SessionID           // 0 until the client is attached
+	generation     schema.SessionGeneration // orders the connections of one session; 0 until the client is attached
+	prevGeneration schema.SessionGeneration // the generation of the session's newest connection when the client connected
+	unread         []connection.Frame       // received requests that will be handled as one batch
+	roleID         int                      // the role (leader or follower) that handles the connection's requests
+	sessionHandler *sessions.Clients        // the session handler of the server's current leader or follower role
+	sent           uint64                   // number of requests sent to the leader; used only by planted bugs
+	closed         bool
+	readOnly       bool // the server was in read-only mode when the client connected
+	local          bool // the connection was attached to a local (not global) session
 
 	toServer, toClient   time.Duration // delivery time of the last message, which later ones must not overtake
 	fromTree, fromServer time.Duration // delivery time of the last message from the tree's actor, and from the server's, which keeps them FIFO
@@ -51,9 +51,9 @@ func (c *conn) Authenticate(wire.Request) connection.AuthResult { return connect
 // clock returns the time by which connections measure idleness.
 func (c *conn) clock() time.Time { return time.Unix(0, int64(c.n.now())) }
 
-// in schedules f after a delay, unless the connection is closed by then. *last is the delivery time of the previous
+// schedule schedules f after a delay, unless the connection is closed by then. *last is the delivery time of the previous
 // message in the same direction; f runs no earlier, which keeps the messages in FIFO order.
-func (c *conn) in(last *time.Duration, delay time.Duration, f func()) {
+func (c *conn) schedule(last *time.Duration, delay time.Duration, f func()) {
 	w := c.n.w
 	*last = max(*last, w.now+delay)
 	w.at(*last, func() {
@@ -71,7 +71,7 @@ const maxActorDelay = 200 * time.Microsecond
 // toServerDo calls f at the server, after everything that the client sent earlier.
 func (c *conn) toServerDo(f func()) {
 	w := c.n.w
-	c.in(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.slow), f)
+	c.schedule(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.slow), f)
 }
 
 // toClientDo calls f at the client after a network delay, unless the client has abandoned the connection.
@@ -89,9 +89,9 @@ func (c *conn) toClientDo(f func()) {
 // connected handles the connect request.
 func (c *conn) connected(q *wire.ConnectRequest) {
 	n := c.n
-	n.w.o.Mutation.connecting(q)
+	n.w.o.PlantedBug.alterConnectRequest(q)
 	n.conns = append(n.conns, c)
-	c.roleID, c.asks, c.readOnly = n.roleID, n.clients, n.service() == connection.ServeReadOnly
+	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.service() == connection.ServeReadOnly
 	c.SetLeader(n.leaderInfo())
 	c.do(c.Connect(q, n.service(), c.clock(), nil))
 }
@@ -101,11 +101,11 @@ func (c *conn) received(f connection.Frame) {
 	if c.State() == connection.Serving {
 		c.n.w.locals.heard(c)
 		if c.n.leader != nil {
-			c.n.w.chain.heard(c.session, c.n)
+			c.n.w.history.heard(c.session, c.n)
 		}
 	}
 	if c.unread = append(c.unread, f); len(c.unread) == 1 {
-		c.in(new(time.Duration), c.n.w.randUpTo(maxActorDelay), c.read)
+		c.schedule(new(time.Duration), c.n.w.randUpTo(maxActorDelay), c.read)
 	}
 }
 
@@ -116,8 +116,8 @@ func (c *conn) read() {
 	}
 }
 
-// hungUp handles the client's close of the connection.
-func (c *conn) hungUp() {
+// clientClosed handles the client's close of the connection.
+func (c *conn) clientClosed() {
 	c.read()
 	if !c.closed {
 		c.do(c.OnClientClosed(nil))
@@ -131,7 +131,7 @@ func (c *conn) do(effects []connection.Effect) {
 		if c.closed {
 			return
 		}
-		n.w.o.Mutation.wanted(c, f)
+		n.w.o.PlantedBug.alterConnEffect(c, f)
 		switch f.(type) {
 		case *sessions.Touch, *sessions.Admit, *sessions.Submit, *responder.Sync, *responder.Revalidate, *responder.DryRun:
 			if c.readOnly {
@@ -149,22 +149,22 @@ func (c *conn) do(effects []connection.Effect) {
 		case connection.CountAnswered:
 			n.handle(&responder.CountAnswered{Conn: c.number})
 		case *sessions.Touch:
-			n.touch(c.asks, f.Session)
+			n.touch(c.sessionHandler, f.Session)
 		case *sessions.Admit:
 			if f.Session == 0 {
 				f.Password = c.password
 			}
-			n.admit(c.asks, f)
+			n.admit(c.sessionHandler, f)
 		case *sessions.Submit:
-			n.submit(c.asks, f.Requests)
+			n.submit(c.sessionHandler, f.Requests)
 		case *responder.Sync, *responder.Revalidate, *responder.DryRun:
 			if c.roleID == n.roleID {
-				n.ask(c.asks.Sync(f))
+				n.sendToLeader(c.sessionHandler.Sync(f))
 			}
 		case *wire.ConnectResponse:
 			c.toClientDo(func() { c.client.connected(f.Session, f.ReadOnly) })
 		case connection.WaitForLeader:
-			c.in(new(time.Duration), f.Timeout, func() { c.do(c.LeaderWaitElapsed(f.TimerID, nil)) })
+			c.schedule(new(time.Duration), f.Timeout, func() { c.do(c.LeaderWaitElapsed(f.TimerID, nil)) })
 		case connection.FlushAndClose:
 			c.close(f.CloseReason)
 		case connection.CloseNow:
@@ -179,9 +179,9 @@ func (c *conn) fromResponder(m any) {
 	if m, ok := m.(*responder.Attached); ok {
 		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.n.w.readers[m.Session]
 		c.n.w.checkAttached(c)
-		c.n.w.locals.welcomed(c)
+		c.n.w.locals.attached(c)
 	}
-	c.in(&c.fromTree, c.n.w.randUpTo(maxActorDelay), func() {
+	c.schedule(&c.fromTree, c.n.w.randUpTo(maxActorDelay), func() {
 		switch m := m.(type) {
 		case *responder.ConnectResult:
 			c.do(c.OnSessionVerified(m, nil))
@@ -200,9 +200,9 @@ func (c *conn) fromResponder(m any) {
 		case *responder.SessionGone:
 			c.do(c.OnSessionRefused(nil))
 		case *responder.Redirect:
-			c.do(c.OnRedirect(nil))
+			c.do(c.OnRedirectToOtherServer(nil))
 		case *responder.AnsweredCount:
-			c.do(c.OnAnsweredCount(m.Answered, nil))
+			c.do(c.OnAnsweredRequestCount(m.Answered, nil))
 		}
 	})
 }
@@ -210,14 +210,14 @@ func (c *conn) fromResponder(m any) {
 // leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
 // found a leader.
 func (c *conn) leaderLost() {
-	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() { c.do(c.LeaderLost(nil)) })
+	c.schedule(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() { c.do(c.LeaderLost(nil)) })
 }
 
 func (c *conn) leaderFound(term int) {
 	leader := c.n.leaderInfo()
-	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
+	c.schedule(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
 		if c.roleID = term; term == c.n.roleID {
-			c.asks = c.n.clients
+			c.sessionHandler = c.n.clients
 		}
 		c.SetLeader(leader)
 		c.do(c.LeaderFound(nil))

@@ -25,36 +25,36 @@ type entry struct {
 	data   []byte
 }
 
-// journal is a log. It has the entries after low; earlier ones have been trimmed.
-type journal struct {
+// simLog is a log. It has the entries after low; earlier ones have been trimmed.
+type simLog struct {
 	entries []entry
 	low     wire.Zxid
 	lowSum  uint64
 }
 
-func (j *journal) last() (wire.Zxid, uint64) {
+func (j *simLog) last() (wire.Zxid, uint64) {
 	if k := len(j.entries); k > 0 {
 		return j.entries[k-1].zxid, j.entries[k-1].sum
 	}
 	return j.low, j.lowSum
 }
 
-// behind returns the index of the first entry after a zxid.
-func (j *journal) behind(z wire.Zxid) int {
+// indexAfter returns the index of the first entry after a zxid.
+func (j *simLog) indexAfter(z wire.Zxid) int {
 	return sort.Search(len(j.entries), func(i int) bool { return j.entries[i].zxid > z })
 }
 
 // sumAt returns the cumulative hash of the log up to zxid z, or false if the log does not have that record.
-func (j *journal) sumAt(z wire.Zxid) (uint64, bool) {
-	if i := j.behind(z); i > 0 && j.entries[i-1].zxid == z {
+func (j *simLog) sumAt(z wire.Zxid) (uint64, bool) {
+	if i := j.indexAfter(z); i > 0 && j.entries[i-1].zxid == z {
 		return j.entries[i-1].sum, true
 	}
 	return j.lowSum, z == j.low
 }
 
 // at returns a record of the log, or nil.
-func (j *journal) at(z wire.Zxid) *entry {
-	if i := j.behind(z); i > 0 && j.entries[i-1].zxid == z {
+func (j *simLog) at(z wire.Zxid) *entry {
+	if i := j.indexAfter(z); i > 0 && j.entries[i-1].zxid == z {
 		return &j.entries[i-1]
 	}
 	return nil
@@ -73,7 +73,7 @@ type operation struct {
 	ensemble   string
 	markIntact bool
 	state      *state
-	history    peermsg.History
+	history    peermsg.EpochHistory
 }
 
 type operationKind int
@@ -103,23 +103,23 @@ type disk struct {
 	slow    time.Duration // maximum random extra latency of each fsync
 	latency time.Duration // fixed extra latency of each fsync
 
-	log               journal
+	log               simLog
 	committed         wire.Zxid // the last zxid known to be committed, as of the last append
 	accepted, current wire.Epoch
 	ensemble          string
-	history           peermsg.History
+	history           peermsg.EpochHistory
 	logIntact         bool
 	rules             []string // the persisted rules (voters, groups and weights) by which quorums are counted
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
-	followed
+	apacheDiskState
 	restored
 
-	queue   []operation
-	busy    bool
-	image   journal  // the log as it will be after all operations in the queue
-	drained []func() // called when the queue is empty
+	queue  []operation
+	busy   bool
+	image  simLog   // the log as it will be after all operations in the queue
+	onIdle []func() // called when the queue is empty
 }
 
 func newDisk(w *world, n *node) *disk {
@@ -147,7 +147,7 @@ func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
 	}
 	d.image.entries = append(d.image.entries, o.entries...)
 	d.ask(o)
-	if d.w.o.Mutation == AckBeforeFsync {
+	if d.w.o.PlantedBug == AckBeforeFsync {
 		n, inc := d.n, d.n.inc
 		d.w.after(0, func() { n.do(inc, func() { n.step(zab.Logged{Zxid: last}) }) })
 	}
@@ -158,7 +158,7 @@ func (d *disk) truncate(after wire.Zxid) {
 		d.w.fail(Synchronization, "server %d: its log (%v, %v] is truncated to %v, which is not in it", d.n.id, d.image.low, last, after)
 		return
 	}
-	d.image.entries = d.image.entries[:d.image.behind(after):d.image.behind(after)]
+	d.image.entries = d.image.entries[:d.image.indexAfter(after):d.image.indexAfter(after)]
 	d.ask(operation{kind: truncating, zxid: after})
 }
 
@@ -181,10 +181,10 @@ func (d *disk) work() {
 		}
 		d.w.countDiskWrite()
 		d.work()
-		d.tell(&done[k-1])
+		d.notify(&done[k-1])
 		if len(d.queue) == 0 {
-			callbacks := d.drained
-			d.drained = nil
+			callbacks := d.onIdle
+			d.onIdle = nil
 			for _, f := range callbacks {
 				f()
 			}
@@ -199,10 +199,10 @@ func (d *disk) do(o *operation) {
 		d.log.entries = append(d.log.entries, o.entries...)
 		d.committed = max(d.committed, o.zxid)
 		for i := range o.entries {
-			d.w.chain.noteDurable(d.n, &o.entries[i])
+			d.w.history.noteDurable(d.n, &o.entries[i])
 		}
 	case truncating:
-		if i := d.log.behind(o.zxid); d.w.o.Mutation.truncates(d) {
+		if i := d.log.indexAfter(o.zxid); d.w.o.PlantedBug.truncateSucceeds(d) {
 			d.log.entries = d.log.entries[:i:i]
 		}
 	case promising:
@@ -214,7 +214,7 @@ func (d *disk) do(o *operation) {
 		if o.epoch < d.current {
 			d.w.fail(OneLeader, "server %d: its current epoch goes back from %d to %d", d.n.id, d.current, o.epoch)
 		}
-		if last, _ := d.log.last(); last != 0 && last.Epoch() <= d.current && d.ensemble != "" && d.ensemble != o.ensemble && !d.endsMarked() {
+		if last, _ := d.log.last(); last != 0 && last.Epoch() <= d.current && d.ensemble != "" && d.ensemble != o.ensemble && !d.endsWithCutover() {
 			d.w.fail(OneLeader, "server %d belongs to ensemble %s, but enters an epoch of ensemble %s", d.n.id, d.ensemble, o.ensemble)
 		}
 		d.current, d.isCopy = o.epoch, false
@@ -226,15 +226,15 @@ func (d *disk) do(o *operation) {
 		next := old.AfterSnapshot(o.state.zxid)
 		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch, next.ClusterID, next.LogIntact, false, false
 		d.state, d.committed = o.state, o.state.zxid
-		d.log = journal{low: o.state.zxid, lowSum: o.state.last.sum}
+		d.log = simLog{low: o.state.zxid, lowSum: o.state.last.sum}
 		d.history, d.n.diverged = o.history, false
 	case inheriting:
 		d.history = o.history
 	}
 }
 
-// tell notifies the server that a disk operation is complete.
-func (d *disk) tell(o *operation) {
+// notify notifies the server that a disk operation is complete.
+func (d *disk) notify(o *operation) {
 	switch o.kind {
 	case appending:
 		if d.n.apacheConn != nil {
@@ -251,13 +251,13 @@ func (d *disk) tell(o *operation) {
 	}
 }
 
-// whenDrained calls f once all operations are done.
-func (d *disk) whenDrained(f func()) {
+// whenIdle calls f once all operations are done.
+func (d *disk) whenIdle(f func()) {
 	if len(d.queue) == 0 {
 		f()
 		return
 	}
-	d.drained = append(d.drained, f)
+	d.onIdle = append(d.onIdle, f)
 }
 
 // crash completes a random prefix of the queued operations, and loses the rest.
@@ -265,9 +265,9 @@ func (d *disk) crash() {
 	for i := range d.w.rnd.IntN(len(d.queue) + 1) {
 		d.do(&d.queue[i])
 	}
-	d.queue, d.drained, d.busy = nil, nil, false
+	d.queue, d.onIdle, d.busy = nil, nil, false
 	d.w.checkStored(d)
-	d.image = journal{entries: d.log.entries[:len(d.log.entries):len(d.log.entries)], low: d.log.low, lowSum: d.log.lowSum}
+	d.image = simLog{entries: d.log.entries[:len(d.log.entries):len(d.log.entries)], low: d.log.low, lowSum: d.log.lowSum}
 }
 
 // wipe replaces the disk by an empty one.
@@ -278,32 +278,32 @@ func (d *disk) wipe() { *d = *newDisk(d.w, d.n) }
 func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
 	z := t.AppliedZxid()
 	_, ok := d.log.sumAt(z)
-	if !ok && d.w.o.Mutation == CheckpointAheadOfWAL {
+	if !ok && d.w.o.PlantedBug == CheckpointAheadOfWAL {
 		d.state = &state{tree: clone(t), zxid: z, index: index, last: last}
 	}
 	if end, _ := d.log.last(); !ok || z > end || len(d.queue) > 0 {
 		return
 	}
-	d.state = &state{tree: d.w.o.Mutation.stored(d, t), zxid: z, index: index, last: last}
-	keep := d.log.behind(z)
+	d.state = &state{tree: d.w.o.PlantedBug.checkpointTree(d, t), zxid: z, index: index, last: last}
+	keep := d.log.indexAfter(z)
 	if i := keep - d.w.rnd.IntN(keep+1); i > 0 {
 		e := d.log.entries[i-1]
-		d.log = journal{entries: append([]entry(nil), d.log.entries[i:]...), low: e.zxid, lowSum: e.sum}
-		d.image = journal{entries: append([]entry(nil), d.log.entries...), low: d.log.low, lowSum: d.log.lowSum}
+		d.log = simLog{entries: append([]entry(nil), d.log.entries[i:]...), low: e.zxid, lowSum: e.sum}
+		d.image = simLog{entries: append([]entry(nil), d.log.entries...), low: d.log.low, lowSum: d.log.lowSum}
 	}
 }
 
-// ends returns the last record of each epoch in the log, newest first.
-func (d *disk) ends() (ends []wire.Zxid) {
+// epochEnds returns the last record of each epoch in the log, newest first.
+func (d *disk) epochEnds() (isCutover []wire.Zxid) {
 	for i := len(d.log.entries) - 1; i >= 0; i-- {
-		if z := d.log.entries[i].zxid; len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch() {
-			ends = append(ends, z)
+		if z := d.log.entries[i].zxid; len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch() {
+			isCutover = append(isCutover, z)
 		}
 	}
-	if z := d.log.low; z > 0 && (len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch()) {
-		ends = append(ends, z)
+	if z := d.log.low; z > 0 && (len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch()) {
+		isCutover = append(isCutover, z)
 	}
-	return ends
+	return isCutover
 }
 
 // read returns a random number of records after a zxid, or reports that they have been trimmed from the log.
@@ -311,7 +311,7 @@ func (d *disk) read(after wire.Zxid) (entries []schema.Entry, trimmed bool) {
 	if after < d.log.low {
 		return nil, true
 	}
-	rest := d.log.entries[d.log.behind(after):]
+	rest := d.log.entries[d.log.indexAfter(after):]
 	for i := range rest[:min(len(rest), 1+d.w.rnd.IntN(20))] {
 		entries = append(entries, schema.Entry{Zxid: rest[i].zxid, Data: rest[i].data})
 	}

@@ -11,21 +11,21 @@ import (
 	"troupe/wire/schema"
 )
 
-// Summary is a short account of a run: the leaders, the faults, and the origin of the records that a failure mentions.
-type Summary struct {
+// FailureSummary is a short account of a run: the leaders, the faults, and the origin of the records that a failure mentions.
+type FailureSummary struct {
 	lines   []string
 	records map[string]string // descriptions of the most recently committed records, by zxid
 }
 
 // summarize adds a line to the run's failure summary, if the run keeps one.
 func (w *world) summarize(format string, args ...any) {
-	if s := w.o.Summary; s != nil {
+	if s := w.o.FailureSummary; s != nil {
 		s.lines = append(s.lines, fmt.Sprintf("%8.3f s  ", w.now.Seconds())+fmt.Sprintf(format, args...))
 	}
 }
 
 // commit notes a committed record.
-func (s *Summary) commit(n *node, r *schema.Record) {
+func (s *FailureSummary) commit(n *node, r *schema.Record) {
 	if s == nil {
 		return
 	}
@@ -49,7 +49,7 @@ const maxSummaryEvents = 8
 var zxids = regexp.MustCompile(`0x[0-9a-f]+`)
 
 // Text returns the summary of a failed run.
-func (s *Summary) Text(f *Failure) string {
+func (s *FailureSummary) Text(f *Failure) string {
 	var b strings.Builder
 	if cut := len(s.lines) - maxSummaryEvents; cut > 0 {
 		fmt.Fprintf(&b, "%8s    (%d earlier events)\n", "", cut)
@@ -63,8 +63,8 @@ func (s *Summary) Text(f *Failure) string {
 		}
 	}
 	for _, h := range Invariants {
-		if slices.Contains(f.Checks, h.Check) {
-			fmt.Fprintf(&b, "violated: %s: %s\n", h.Check, h.What)
+		if slices.Contains(f.Violated, h.Invariant) {
+			fmt.Fprintf(&b, "violated: %s: %s\n", h.Invariant, h.What)
 		}
 	}
 	return b.String()

@@ -201,7 +201,7 @@ func abandonPendingWrite(w *world, n *node, d time.Duration) {
 	p.block(0, d, 0)
 	p.block(1, d, 0)
 	c.conn.slow = d + 500*time.Millisecond
-	c.write(pick(w, w.chain.registers))
+	c.write(pick(w, w.history.registers))
 	c.abandon()
 	c.connect(n)
 	n.after(d/2+w.randUpTo(d/2), func() { n.crashFor(w.randUpTo(time.Second), false) })
@@ -251,9 +251,9 @@ const recoveryTimeout = 6 * time.Second
 func (w *world) ready() {
 	w.result.RecoveryTime = w.now - w.healed
 	for _, n := range w.nodes {
-		if !n.serving && w.result.Halted == 0 {
+		if !n.serving && w.result.DigestMismatchHalts == 0 {
 			if w.result.RecoveryTime > recoveryTimeout+60*w.params.lag {
-				w.fail(Progress, "not all servers serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
+				w.fail(Liveness, "not all servers serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
 			}
 			w.after(20*time.Millisecond, w.ready)
 			return
@@ -280,7 +280,7 @@ func (w *world) endWorkload() {
 
 // converge ends the run once the servers and sessions have converged.
 func (w *world) converge() {
-	if why := w.unsettled(); why == "" || w.result.Halted > 0 {
+	if why := w.notConverged(); why == "" || w.result.DigestMismatchHalts > 0 {
 		w.finish = done
 		w.checkEnd()
 		return
@@ -288,8 +288,8 @@ func (w *world) converge() {
 	w.after(100*time.Millisecond, w.converge)
 }
 
-// unsettled returns what has not converged yet, or "".
-func (w *world) unsettled() string {
+// notConverged returns what has not converged yet, or "".
+func (w *world) notConverged() string {
 	var leader *node
 	for _, n := range w.nodes {
 		if !n.serving {
@@ -337,7 +337,7 @@ func (w *world) unsettled() string {
 
 // checkEnd checks the tree at the end of the run.
 func (w *world) checkEnd() {
-	if w.result.Halted > 0 {
+	if w.result.DigestMismatchHalts > 0 {
 		return
 	}
 	w.checkVersion()
@@ -347,7 +347,7 @@ func (w *world) checkEnd() {
 	if t.Counts().Ephemerals != ephemerals {
 		w.fail(SessionSemantics, "the tree has %d ephemerals, but the live sessions own %d", t.Counts().Ephemerals, ephemerals)
 	}
-	for _, r := range w.chain.registers {
+	for _, r := range w.history.registers {
 		version := int32(-1)
 		if z, _ := t.Lookup(r.path); z != nil {
 			version = z.Version
@@ -360,7 +360,7 @@ func (w *world) checkEnd() {
 
 // describe returns the states of all servers, for the message of a failure.
 func (w *world) describe() string {
-	s := w.unsettled()
+	s := w.notConverged()
 	for _, n := range w.nodes {
 		if n.tree == nil {
 			continue // this server was never started

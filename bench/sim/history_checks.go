@@ -13,8 +13,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// chain is the global committed history, with what the checks need to know about sessions, epochs and registers.
-type chain struct {
+// globalHistory is the global committed history, with what the checks need to know about sessions, epochs and registers.
+type globalHistory struct {
 	links      []link
 	trees      []uint64 // the tree's digest after each record
 	primaries  []primary
@@ -22,9 +22,9 @@ type chain struct {
 	sessions   map[wire.SessionID]*sessionState
 	discovered map[wire.Epoch]string // the leader that proposed each epoch, by name
 	terms      map[wire.Epoch]string
-	origins    map[wire.Epoch]link       // for each epoch, the last record of the history that its leader started with
-	states     map[peermsg.JoinID]*state // snapshots in transfer
-	synced     map[uint64]uint64         // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
+	origins    map[wire.Epoch]link              // for each epoch, the last record of the history that its leader started with
+	states     map[peermsg.JoinAttemptID]*state // snapshots in transfer
+	synced     map[uint64]uint64                // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
 	registers  []*register
 	subtree    []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
 }
@@ -50,16 +50,16 @@ type register struct {
 	done   int32 // the highest version that any client has been told of
 }
 
-func (w *world) newChain(registers int) chain {
-	c := chain{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState), discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
-		states: make(map[peermsg.JoinID]*state), synced: make(map[uint64]uint64)}
+func (w *world) newGlobalHistory(registers int) globalHistory {
+	c := globalHistory{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState), discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
+		states: make(map[peermsg.JoinAttemptID]*state), synced: make(map[uint64]uint64)}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}
 	return c
 }
 
-func (c *chain) last() wire.Zxid {
+func (c *globalHistory) last() wire.Zxid {
 	if len(c.links) == 0 {
 		return 0
 	}
@@ -67,21 +67,21 @@ func (c *chain) last() wire.Zxid {
 }
 
 // has reports whether a record has been committed.
-func (c *chain) has(z wire.Zxid, sum uint64) bool {
+func (c *globalHistory) has(z wire.Zxid, sum uint64) bool {
 	i := sort.Search(len(c.links), func(i int) bool { return c.links[i].zxid >= z })
 	return i < len(c.links) && c.links[i].zxid == z && c.links[i].sum == sum
 }
 
 // checkApply is called before a server applies a committed record.
 func (w *world) checkApply(n *node, r *schema.Record) {
-	if last, _ := n.disk.log.last(); r.Zxid > last && w.operating == nil {
+	if last, _ := n.disk.log.last(); r.Zxid > last && w.operatorState == nil {
 		w.checkAhead(n, r)
 	}
 }
 
 // checkApplied is called after a server has applied a record.
 func (w *world) checkApplied(n *node, r *schema.Record, out znode.Outcome) {
-	if w.operating != nil {
+	if w.operatorState != nil {
 		w.noteApplied(n, r)
 		return
 	}
@@ -97,7 +97,7 @@ func (w *world) checkApplied(n *node, r *schema.Record, out znode.Outcome) {
 	l := link{e.zxid, e.hash, e.sum}
 	w.checkDelivered(n, l)
 	n.delivered = l
-	switch c := &w.chain; {
+	switch c := &w.history; {
 	case n.index < len(c.links):
 		if have := n.tree.Digest(); have != c.trees[n.index] && !w.o.Scenario.corrupts() {
 			w.fail(EqualTrees, "%v has a different tree after %v %v than other servers: digest %x, want %x", n, l.zxid, r.Op, have, c.trees[n.index])
@@ -112,7 +112,7 @@ func (w *world) checkApplied(n *node, r *schema.Record, out znode.Outcome) {
 // committed is called after the first server has applied a record.
 func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	w.result.Commits++
-	w.o.Summary.commit(n, r)
+	w.o.FailureSummary.commit(n, r)
 	w.written, w.changing = w.now, r.Op == wire.OpChangeServers
 	if w.tracing() {
 		w.tracef("committed %v by %d: %v session %v cxid %d: %v", r.Zxid, n.id, r.Op, r.Session, r.Cxid, out.Err)
@@ -126,19 +126,19 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	if ofKeeper(r) {
 		w.checkKeeperWrite(r, out)
 	}
-	l := w.chain.sessions[r.Session]
+	l := w.history.sessions[r.Session]
 	switch {
-	case r.Flags&schema.FlagLocal != 0:
+	case r.Flags&schema.FlagLocalSession != 0:
 		w.locals.committed(w, r, out)
 	case r.Op == wire.OpCreateSession:
 		if l != nil && w.apache == nil { // in a takeover, the Apache ensemble may create a session that serves as a marker twice
 			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
-		w.chain.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now, agreed: make(map[schema.SessionGeneration]int32),
+		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now, agreed: make(map[schema.SessionGeneration]int32),
 			heard: make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.SessionGeneration, len(w.nodes)+1)}
 		for _, n := range w.nodes {
-			w.chain.granted(n, r.Session, s.Timeout)
+			w.history.granted(n, r.Session, s.Timeout)
 		}
 		w.locals.upgraded(w, r)
 	case l == nil:
@@ -154,7 +154,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 }
 
 // heard records that a leader has heard from a session's client.
-func (c *chain) heard(id wire.SessionID, n *node) {
+func (c *globalHistory) heard(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.leader != nil {
 		l.heard[n.slot] = n.w.now
 	}
@@ -162,28 +162,28 @@ func (c *chain) heard(id wire.SessionID, n *node) {
 
 // arrived records that a heartbeat has reached a leader, which may be paused and handle it later. It does not revive a
 // session whose timeout had already elapsed.
-func (c *chain) arrived(id wire.SessionID, n *node) {
+func (c *globalHistory) arrived(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.w.now-l.heard[n.slot] < l.granted[n.slot] {
 		c.heard(id, n)
 	}
 }
 
 // restarted records that a new leader has restarted the timeouts of all sessions.
-func (c *chain) restarted(n *node) {
+func (c *globalHistory) restarted(n *node) {
 	for _, l := range c.sessions {
 		l.heard[n.slot] = n.w.now
 	}
 }
 
 // elected resets a new leader's knowledge of each session to the timeout with which the session was created.
-func (c *chain) elected(n *node) {
+func (c *globalHistory) elected(n *node) {
 	for _, l := range c.sessions {
 		l.granted[n.slot], l.holder[n.slot] = l.timeout, 0
 	}
 }
 
 // granted records the timeout that a leader has granted to a session.
-func (c *chain) granted(n *node, id wire.SessionID, timeout int32) {
+func (c *globalHistory) granted(n *node, id wire.SessionID, timeout int32) {
 	if l := c.sessions[id]; l != nil {
 		l.granted[n.slot] = time.Duration(timeout) * time.Millisecond
 	}
@@ -191,7 +191,7 @@ func (c *chain) granted(n *node, id wire.SessionID, timeout int32) {
 
 // reported records that a leader has learned the timeouts of sessions from their servers' connections. Outdated
 // connections are ignored.
-func (c *chain) reported(n *node, all []peermsg.AttachedSession) {
+func (c *globalHistory) reported(n *node, all []peermsg.AttachedSession) {
 	for _, a := range all {
 		l := c.sessions[a.Session]
 		if l == nil || a.Generation < l.holder[n.slot] {
@@ -206,8 +206,8 @@ func (c *chain) reported(n *node, all []peermsg.AttachedSession) {
 
 // checkAdmitted is called when a leader attaches a connection to a session, or refuses it.
 func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
-	w.chain.heard(a.Session, n)
-	if l := w.chain.sessions[a.Session]; l != nil {
+	w.history.heard(a.Session, n)
+	if l := w.history.sessions[a.Session]; l != nil {
 		l.holder[n.slot] = a.Generation
 	}
 	if n.ended[a.Session] {
@@ -218,12 +218,12 @@ func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
 // checkAttached checks that a newly attached connection has a higher generation than the client's earlier ones.
 // Otherwise writes that the client abandoned there could be ordered after those that it sends here.
 func (w *world) checkAttached(c *conn) {
-	l := w.chain.sessions[c.session]
+	l := w.history.sessions[c.session]
 	if l == nil {
 		return
 	}
-	if c.generation <= c.floor {
-		w.fail(RequestSemantics, "session %v: a connection has generation %x, want more than the earlier %x", c.session, c.generation, c.floor)
+	if c.generation <= c.prevGeneration {
+		w.fail(RequestSemantics, "session %v: a connection has generation %x, want more than the earlier %x", c.session, c.generation, c.prevGeneration)
 	}
 	l.latest = max(l.latest, c.generation)
 	l.agreed[c.generation] = int32(c.Timeout() / time.Millisecond)
@@ -233,7 +233,7 @@ func (w *world) checkAttached(c *conn) {
 func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
-	if l := w.chain.sessions[id]; l != nil && l.alive && w.now-l.heard[n.slot] < l.granted[n.slot]*95/100 {
+	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.heard[n.slot] < l.granted[n.slot]*95/100 {
 		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, l.granted[n.slot], l.heard[n.slot])
 	}
 }
@@ -244,7 +244,7 @@ func (w *world) checkSessionExpired(c *client) {
 	if c.conn != nil && c.conn.readOnly {
 		return // a leaderless server reports every session that it does not know as expired
 	}
-	if l := w.chain.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
+	if l := w.history.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
 		w.fail(SessionSemantics, "client %d is told that its live session %v has expired", c.id, c.session)
 	}
 }
@@ -256,11 +256,11 @@ func (n *node) termName() string { return fmt.Sprintf("%v, leadership %d.%d", n,
 func (w *world) checkEnter(n *node, e wire.Epoch) {
 	j := &n.disk.image
 	if n.leader != nil && w.startsNewEpochs() {
-		w.claim(w.chain.discovered, n, e)
+		w.claim(w.history.discovered, n, e)
 		last, sum := j.last()
-		w.chain.origins[e] = link{zxid: last, sum: sum}
+		w.history.origins[e] = link{zxid: last, sum: sum}
 	}
-	o, known := w.chain.origins[e]
+	o, known := w.history.origins[e]
 	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.low && (!ok || sum != o.sum) {
 		w.fail(Synchronization, "%v enters epoch %d without %v, the last record of the leader's initial history", n, e, o.zxid)
 	}
@@ -273,7 +273,7 @@ func (w *world) checkLogged(n *node, e *entry) {
 		return
 	}
 	if e.record.Op == wire.OpNewEpoch {
-		w.chain.origins[e.zxid.Epoch()] = link{e.zxid, e.hash, e.sum}
+		w.history.origins[e.zxid.Epoch()] = link{e.zxid, e.hash, e.sum}
 	}
 	w.checkBroadcast(n, e)
 }
@@ -297,20 +297,20 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 	if n.leader == nil {
 		return
 	}
-	w.result.Leaderships++
+	w.result.ElectedLeaders++
 	w.summarize("server %d leads epoch %d, with all records up to %v", n.id, e, n.tree.AppliedZxid())
 	if w.startsNewEpochs() {
-		w.claim(w.chain.terms, n, e)
+		w.claim(w.history.terms, n, e)
 	}
-	if !n.sessions.HasBegun() && n.index < len(w.chain.links) && w.chain.links[n.index].zxid.Epoch() < e {
-		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, but %v was committed", n, e, n.tree.AppliedZxid(), w.chain.last())
+	if !n.sessions.IsInitialized() && n.index < len(w.history.links) && w.history.links[n.index].zxid.Epoch() < e {
+		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, but %v was committed", n, e, n.tree.AppliedZxid(), w.history.last())
 	}
 }
 
 // checkAcked is called when a leader gets an acknowledgement. It checks that the learner's durable log equals the
 // leader's log up to the acknowledged zxid.
-func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z wire.Zxid) {
-	if w.operating != nil { // server ids are not unique in the operator scenario
+func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinAttemptID, z wire.Zxid) {
+	if w.operatorState != nil { // server ids are not unique in the operator scenario
 		return
 	}
 	f := w.node(from)
@@ -335,7 +335,7 @@ func (w *world) checkTruncate(n *node, after wire.Zxid) {
 	j := &n.disk.image
 	last, _ := j.last()
 	w.summarize("server %d removes the records after %v from its log, which ended at %v", n.id, after, last)
-	if i := j.behind(after); i < len(j.entries) && w.chain.has(j.entries[i].zxid, j.entries[i].sum) {
+	if i := j.indexAfter(after); i < len(j.entries) && w.history.has(j.entries[i].zxid, j.entries[i].sum) {
 		w.fail(Durability, "%v truncates its log to %v, but %v was committed", n, after, j.entries[i].zxid)
 	}
 }
@@ -346,7 +346,7 @@ func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 		switch {
 		case !strings.Contains(o.Reason, broken):
 		case w.o.Scenario == LogGaps:
-			w.result.DetectedGaps++
+			w.result.DetectedLogGaps++
 		default:
 			w.fail(Synchronization, "%v: %s", n, o.Reason)
 		}

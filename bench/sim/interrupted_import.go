@@ -9,27 +9,27 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// ImportPlan describes an ensemble that starts from imported data, and one failure during that start. The servers that
+// ImportFailurePlan describes an ensemble that starts from imported data, and one failure during that start. The servers that
 // are left must serve the imported data without an operator.
-type ImportPlan struct {
-	WithData int  // number of servers that start with the imported data; the others are empty
-	Backup   bool // the data come from a backup, not from Apache ZooKeeper's files with a verified digest
-	Late     bool // the last server starts only after the failure
-	// FailAfter is the number of disk writes, on all servers, after which the failure happens.
-	FailAfter int
-	// Victim is the index of a server that fails permanently, or PowerLoss.
-	Victim int
+type ImportFailurePlan struct {
+	ServersWithData      int  // number of servers that start with the imported data; the others are empty
+	FromBackup           bool // the data come from a backup, not from Apache ZooKeeper's files with a verified digest
+	LastServerStartsLate bool // the last server starts only after the failure
+	// FailAfterDiskWrites is the number of disk writes, on all servers, after which the failure happens.
+	FailAfterDiskWrites int
+	// FailingServer is the index of a server that fails permanently, or PowerLossOnAllServers.
+	FailingServer int
 }
 
-// PowerLoss, in place of a server index, makes all servers lose power and then restart.
-const PowerLoss = -1
+// PowerLossOnAllServers, in place of a server index, makes all servers lose power and then restart.
+const PowerLossOnAllServers = -1
 
 const (
 	importedZnode = "imported"
 	importTime    = 20 * time.Second // how long the servers may take to serve
 )
 
-// planImport starts the servers of an ImportPlan.
+// planImport starts the servers of an ImportFailurePlan.
 func (w *world) planImport(members []*node) {
 	p, t := w.o.Import, znode.NewRestorer(nil)
 	for path, z := range znode.New().All() {
@@ -39,12 +39,12 @@ func (w *world) planImport(members []*node) {
 		}
 	}
 	w.backup = backupOf(t.Tree(wire.MakeZxid(1, 30), nil))
-	w.restoreBackup(members[:p.WithData], true)
+	w.restoreBackup(members[:p.ServersWithData], true)
 	for i, n := range members {
-		if w.configure(n); !p.Backup {
+		if w.configure(n); !p.FromBackup {
 			n.disk.unverified, n.disk.restore, n.disk.history = false, peermsg.RestorePoint{}, nil
 		}
-		if !p.Late || i < len(members)-1 {
+		if !p.LastServerStartsLate || i < len(members)-1 {
 			w.at(w.randUpTo(200*time.Millisecond), n.boot)
 		}
 	}
@@ -58,17 +58,17 @@ func (w *world) countDiskWrite() {
 	if p == nil {
 		return
 	}
-	if w.result.DiskWrites++; w.result.DiskWrites != p.FailAfter {
+	if w.result.DiskWrites++; w.result.DiskWrites != p.FailAfterDiskWrites {
 		return
 	}
 	w.after(0, func() {
 		w.result.Faults++
 		w.summarize("the failure happens: %+v", *p)
 		for i, n := range w.nodes[:w.plan.Servers] {
-			if n.alive && (p.Victim == i || p.Victim == PowerLoss) {
+			if n.alive && (p.FailingServer == i || p.FailingServer == PowerLossOnAllServers) {
 				n.crash(true)
 			}
-			if n.discarded = p.Victim == i; !n.discarded {
+			if n.discarded = p.FailingServer == i; !n.discarded {
 				w.after(w.randUpTo(200*time.Millisecond), n.boot)
 			}
 		}
@@ -78,7 +78,7 @@ func (w *world) countDiskWrite() {
 // awaitImport ends the run once every running server serves the imported data and some later writes.
 func (w *world) awaitImport(members []*node) {
 	waits := func(n *node) bool {
-		late := w.o.Import.Late && w.result.Faults == 0 && n == members[len(members)-1]
+		late := w.o.Import.LastServerStartsLate && w.result.Faults == 0 && n == members[len(members)-1]
 		return !n.discarded && !late && (!n.serving || len(n.names()) < 4 || !slices.Contains(n.names(), importedZnode))
 	}
 	switch {
@@ -86,7 +86,7 @@ func (w *world) awaitImport(members []*node) {
 		w.checkLastCopies()
 		w.finish = done
 	case w.now > importTime:
-		w.fail(IntactMajority, "the servers do not serve the imported data: %s", w.describeAll())
+		w.fail(IntactMajorityServes, "the servers do not serve the imported data: %s", w.describeAll())
 	default:
 		w.after(100*time.Millisecond, func() { w.awaitImport(members) })
 	}

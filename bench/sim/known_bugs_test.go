@@ -14,24 +14,24 @@ type knownBug struct {
 	name     string // the bug's id in its issue tracker
 	happened string
 	here     string // why the bug cannot occur in Troupe
-	put      Mutation
+	put      PlantedBug
 	scenario Scenario
 }
 
 // knownBugs are the published replication, session, watch and storage bugs that could apply to Troupe.
 var knownBugs = []knownBug{
 	{"ZOOKEEPER-1551", "an observer ignored the commits between its snapshot and UPTODATE",
-		"the message that lets a learner serve repeats the last commit, and each record must follow its predecessor", SkipCommitsDuringSync, Ordinary},
+		"the message that lets a learner serve repeats the last commit, and each record must follow its predecessor", SkipCommitsDuringSync, RandomFaults},
 	{"ZOOKEEPER-2355", "a server that lost its leader during synchronization claimed the leader's last zxid, and kept an ephemeral znode permanently",
-		"a server reports the log position that is on its disk", VoteWithLeadersZxid, Ordinary},
+		"a server reports the log position that is on its disk", VoteWithLeadersZxid, RandomFaults},
 	{"ZOOKEEPER-2845", "a server joined an election with records in memory that were no longer in its log",
 		"a truncation removes the records both in memory and on disk", KeepTruncatedTail, InterruptedSyncs},
 	{"ZOOKEEPER-3642", "a server kept a partly received snapshot",
-		"a snapshot is stored separately, and is installed only once it is complete", KeepPartialSnapshot, Ordinary},
+		"a snapshot is stored separately, and is installed only once it is complete", KeepPartialSnapshot, RandomFaults},
 	{"ZOOKEEPER-3701", "a server failed to truncate its log because the disk was full, and continued",
-		"after a disk error, a server reloads its files before it continues", IgnoreTruncateFailure, Ordinary},
+		"after a disk error, a server reloads its files before it continues", IgnoreTruncateFailure, RandomFaults},
 	{"ZOOKEEPER-3769", "a server that received a partial vote ignored all later votes until it was restarted",
-		"a malformed message closes only its connection, and the servers reconnect", IgnoreVotesAfterBadMessage, Ordinary},
+		"a malformed message closes only its connection, and the servers reconnect", IgnoreVotesAfterBadMessage, RandomFaults},
 	{"ZOOKEEPER-4646, ZOOKEEPER-3911", "a server acknowledged the history of a new leader before it was on disk",
 		"the acknowledgement waits until the epoch is on disk, and the epoch is written after all records", AckNewLeaderBeforeFsync, InterruptedSyncs},
 	{"ZOOKEEPER-4394", "a synchronizing server did not distinguish committed from uncommitted records",
@@ -41,23 +41,23 @@ var knownBugs = []knownBug{
 	{"ZOOKEEPER-4925", "a leader's cache of recent records had a gap, and synchronizing servers inherited it",
 		"recent records are kept in a contiguous queue, a server rejects a gap within an epoch, and trees are compared", HistoryWithGap, LogGaps},
 	{"ZOOKEEPER-5010", "ephemeral znodes of a closed session remained on some servers",
-		"each server determines a closed session's ephemeral znodes itself, and the servers compare their trees every second", KeepEphemeralsDuringSync, Ordinary},
+		"each server determines a closed session's ephemeral znodes itself, and the servers compare their trees every second", KeepEphemeralsDuringSync, RandomFaults},
 	{"ZOOKEEPER-5094", "a connection was lost while a server truncated its log, which left its memory ahead of its disk",
 		"each election starts from what is on disk after the truncation", VoteWithTruncatedZxid, InterruptedSyncs},
 	{"etcd-12227", "two empty servers bootstrapped a new cluster, and the third, which had all data, was overwritten",
 		"empty servers wait for the others, and their votes do not count against a server with data", BootstrapWithoutWaiting, MajorityWiped},
 	{"etcd-13766", "the data and the index of their last record were not stored atomically, so a crash made them inconsistent",
-		"a checkpoint stores its last zxid in the same transaction", CheckpointZxidAheadOfTree, Ordinary},
+		"a checkpoint stores its last zxid in the same transaction", CheckpointZxidAheadOfTree, RandomFaults},
 	{"etcd-14370", "a single server acknowledged a write before it was on disk",
 		"every server syncs before it acknowledges, even a standalone server", AckBeforeFsync, OneVoter},
 	{"etcd-14571", "a new server applied writes without the permissions that the others had in memory",
-		"a record contains everything that is needed to apply it, such as the client's identities", NondeterministicApply, Ordinary},
+		"a record contains everything that is needed to apply it, such as the client's identities", NondeterministicApply, RandomFaults},
 	{"etcd-15271", "after a partition, a client connected to a lagging server, and saw an older state",
 		"a server refuses clients that have seen a later zxid", IgnoreLastZxidSeen, DeposedLeader},
-	{"etcd-17247", "a client got a watch event twice", "an event removes its watch", RepeatWatchEvents, Ordinary},
-	{"etcd-17529", "a slow client lost watch events", "a client that is too slow loses its connection, never a single event", LoseWatchEvents, Ordinary},
+	{"etcd-17247", "a client got a watch event twice", "an event removes its watch", RepeatWatchEvents, RandomFaults},
+	{"etcd-17529", "a slow client lost watch events", "a client that is too slow loses its connection, never a single event", LoseWatchEvents, RandomFaults},
 	{"ClickHouse-48595", "on some servers, Keeper applied a create before the authentication that it depended on",
-		"a record contains the client's identities", NondeterministicApply, Ordinary},
+		"a record contains the client's identities", NondeterministicApply, RandomFaults},
 	{"ClickHouse-81780", "a Keeper leader with corrupt data kept leading, while its followers exited",
 		"the leader's tree is compared like all others, and if it differs, another server leads", NeverCompareDigests, CorruptLeader},
 }
@@ -90,7 +90,7 @@ func TestKnown(t *testing.T) {
 		t.Run(b.name, func(t *testing.T) {
 			runs, f, summary := b.find(t)
 			t.Log("\n" + summary)
-			rows += fmt.Sprintf("| %s | %s | %s | %s | %d |\n", b.name, b.happened, b.here, f.Checks[0], runs)
+			rows += fmt.Sprintf("| %s | %s | %s | %s | %d |\n", b.name, b.happened, b.here, f.Violated[0], runs)
 			if b.name == example {
 				exampleSummary = summary
 			}
@@ -117,12 +117,12 @@ func TestKnown(t *testing.T) {
 func (b *knownBug) find(t *testing.T) (runs int, f *Failure, summary string) {
 	t.Helper()
 	for i, seed := range inCI(b.scenario) {
-		o := Options{Seed: seed, Scenario: b.scenario, Mutation: b.put, Summary: new(Summary)}
+		o := Options{Seed: seed, Scenario: b.scenario, PlantedBug: b.put, FailureSummary: new(FailureSummary)}
 		if _, err := Run(o); !errors.As(err, &f) {
 			continue
 		}
-		summary = fmt.Sprintf("planted bug: %v\nrun %d, seed %d:\n%s", b.put, i+1, seed, o.Summary.Text(f))
-		o.Mutation = NoMutation
+		summary = fmt.Sprintf("planted bug: %v\nrun %d, seed %d:\n%s", b.put, i+1, seed, o.FailureSummary.Text(f))
+		o.PlantedBug = NoPlantedBug
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d fails without the bug, too: %v", seed, err)
 		}
@@ -141,7 +141,7 @@ func rewrite(text, exampleSummary, rows string) []byte {
 		"\n`go test ./persistence/wal -run TestKnown -v` plants ZOOKEEPER-4882: after a transient disk error, a server continued with records that the disk had lost. Troupe rewrites its last records after such an error.\n" +
 		"\n## The checks\n\nThe first seven are the properties of Zab, ZooKeeper's protocol. To deliver a record is to apply it to the tree.\n\n| check | invariant |\n|---|---|\n"
 	for _, h := range Invariants {
-		text += fmt.Sprintf("| %s | %s |\n", h.Check, h.What)
+		text += fmt.Sprintf("| %s | %s |\n", h.Invariant, h.What)
 	}
 	return []byte(text)
 }

@@ -16,14 +16,14 @@ import (
 
 // limits returns the server's settings for connections.
 func (n *node) limits() *connection.Limits {
-	return &connection.Limits{MaxTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
+	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
 }
 
 // startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
 // role may end before then.
 func (n *node) startServing() {
 	n.dropFormerRules()
-	n.elect(election.PositionChanged{LogPosition: n.has})
+	n.elect(election.PositionChanged{LogPosition: n.servingPosition})
 	term := n.roleID
 	n.after(n.actorDelay(), func() {
 		if n.roleID != term {
@@ -35,7 +35,7 @@ func (n *node) startServing() {
 			n.clients.OwnLocalSessions(n.local, n.now())
 		}
 		n.serving = true
-		if n.w.checkSameTree(n); n.w.operating != nil {
+		if n.w.checkSameTree(n); n.w.operatorState != nil {
 			n.trusted = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
@@ -57,9 +57,9 @@ func (n *node) actorDelay() time.Duration {
 // admit attaches a connection to a local session, or forwards the request to the leader.
 func (n *node) admit(by *sessions.Clients, q *sessions.Admit) {
 	answer, ask := by.Admit(q, n.inForce(), n.now())
-	n.tellTree(answer)
+	n.answerToTree(answer)
 	if ask != nil {
-		n.ask(ask)
+		n.sendToLeader(ask)
 	}
 }
 
@@ -81,7 +81,7 @@ func (n *node) submit(by *sessions.Clients, requests []schema.Record) {
 		n.w.locals.closed(id)
 	}
 	if len(requests) > 0 {
-		n.ask(&peermsg.SubmitRequest{JoinID: n.join, Requests: requests})
+		n.sendToLeader(&peermsg.SubmitRequest{JoinAttemptID: n.join, Requests: requests})
 	}
 }
 
@@ -102,7 +102,7 @@ func (n *node) tickLocal() {
 	}
 	n.deliver()
 	if n.leader != nil {
-		n.follow(n.sessions.RaiseClusterVersion(nil))
+		n.performSessionEffects(n.sessions.RaiseClusterVersion(nil))
 	}
 }
 
@@ -117,8 +117,8 @@ type local struct {
 	over  bool          // the session has ended, or is global
 }
 
-// welcomed updates the checker's model of local sessions when a connection is attached to its session.
-func (l locals) welcomed(c *conn) {
+// attached updates the checker's model of local sessions when a connection is attached to its session.
+func (l locals) attached(c *conn) {
 	if !c.local {
 		return
 	}
@@ -158,7 +158,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 // committed checks that a local session's writes are committed in the order sent, even across connections.
 func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
 	s := l[r.Session]
-	if s == nil || r.Cxid <= s.cxid || w.chain.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
+	if s == nil || r.Cxid <= s.cxid || w.history.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
 		w.fail(RequestSemantics, "local session %v: cxid %d is committed out of order, after %+v", r.Session, r.Cxid, s)
 		return
 	}
@@ -177,7 +177,7 @@ func (l locals) upgraded(w *world, r *schema.Record) {
 	if s := l[r.Session]; s != nil {
 		w.result.UpgradedSessions++
 		s.over = true
-		w.chain.sessions[r.Session].cxid = s.cxid
+		w.history.sessions[r.Session].cxid = s.cxid
 	}
 }
 

@@ -16,13 +16,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// Mutation is a planted bug, which shows that the checks can find it. The state machines are unchanged: a mutation
+// PlantedBug is a planted bug, which shows that the checks can find it. The state machines are unchanged: a mutation
 // alters their inputs or outputs, through hooks that the simulated server calls.
-type Mutation int
+type PlantedBug int
 
 // The planted bugs. The variable bugs has a description of each.
 const (
-	NoMutation Mutation = iota
+	NoPlantedBug PlantedBug = iota
 	VoteByCommitted
 	AckBeforeFsync
 	LearnerMissesFirstProposal
@@ -32,7 +32,7 @@ const (
 	ExpireSessionsAfterPause
 	WipedServerVotes
 	SyncWithoutQuorumCheck
-	TrustOldConnections
+	ServeMovedSession
 	WatchEventAfterReply
 	CommitWithoutAcks
 	RaiseClusterVersionEarly
@@ -43,7 +43,7 @@ const (
 	ReuseStaleSyncReply
 	IgnoreUnansweredWrites
 	ReadOvertakesWrite
-	KeepSilentSessions
+	RestartTimeoutsAfterPause
 	IgnoreQuorumGroups
 	ForgetOldQuorumRules
 	LinkDespiteDisjointQuorums
@@ -68,7 +68,7 @@ const (
 	LoseWatchEvents
 	RepeatWatchEvents
 	NeverCompareDigests
-	IgnoreTenureHistory
+	IgnoreEpochHistory
 	BootstrapWithoutWaiting
 	VoteWithTruncatedLog
 	MemberRunsStandalone
@@ -77,13 +77,13 @@ const (
 	BootstrapOnDNSFailure
 	WipedServerKeepsID
 	ForgetLeaveRequest
-	LeaverStopsVotingEarly
+	RemovedServerStopsVotingEarly
 	NeverFence
 	FenceBothSides
 	LeadFromStaleSnapshot
 	BootstrapDespiteProbes
 	StandaloneBootstrapsWithoutPeers
-	TrustEqualZxids
+	AssumeEqualZxidsMeanEqualTrees
 	DiscardDivergedData
 	DialOnlyConfiguredAddress
 	RestoreDropsID
@@ -92,12 +92,12 @@ const (
 	ApplyBeforeNeededFsync
 	CheckpointAheadOfWAL
 	VoteBeforeWALFlush
-	NumMutations // the number of mutations
+	NumPlantedBugs // the number of mutations
 )
 
 // bugs describes what a server does wrong under each planted bug.
-var bugs = [NumMutations]string{
-	NoMutation: "none",
+var bugs = [NumPlantedBugs]string{
+	NoPlantedBug: "none",
 
 	// Bugs in elections, and at the start of a leader's epoch.
 	VoteByCommitted:            "servers elect the server with the latest committed record, not the latest logged record",
@@ -129,10 +129,10 @@ var bugs = [NumMutations]string{
 	RaiseClusterVersionEarly:    "the leader writes records of a later cluster version before all servers can read them",
 
 	// Bugs of self-managed servers, which discover each other and change the membership automatically.
-	BootstrapOnDNSFailure:  "a server treats a failed DNS lookup as proof that no ensemble exists",
-	WipedServerKeepsID:     "a server that has lost its disk reuses the id, and so the vote, of its address",
-	LeaverStopsVotingEarly: "a leaving server stops voting when the new membership is committed, although the remaining servers may not know that yet",
-	ForgetLeaveRequest:     "a server that is killed while it leaves forgets its request, although the leader may still remove it",
+	BootstrapOnDNSFailure:         "a server treats a failed DNS lookup as proof that no ensemble exists",
+	WipedServerKeepsID:            "a server that has lost its disk reuses the id, and so the vote, of its address",
+	RemovedServerStopsVotingEarly: "a leaving server stops voting when the new membership is committed, although the remaining servers may not know that yet",
+	ForgetLeaveRequest:            "a server that is killed while it leaves forgets its request, although the leader may still remove it",
 
 	// Bugs that an operator's mistake exposes.
 	NeverFence:                       "a server that has bootstrapped a second ensemble is never fenced once a client has written to it",
@@ -140,7 +140,7 @@ var bugs = [NumMutations]string{
 	LeadFromStaleSnapshot:            "a sole voter leads from an old volume snapshot, although it can reach the ensemble that has grown since",
 	BootstrapDespiteProbes:           "a server bootstraps if its discovery finds no member, although members have probed it",
 	StandaloneBootstrapsWithoutPeers: "a server with standalone data bootstraps without waiting for the expected servers",
-	TrustEqualZxids:                  "servers that each ran standalone assume that equal zxids mean equal trees",
+	AssumeEqualZxidsMeanEqualTrees:   "servers that each ran standalone assume that equal zxids mean equal trees",
 	DiscardDivergedData:              "a server whose log has diverged copies the leader's data without saving its own",
 	DialOnlyConfiguredAddress:        "members are dialed only at their listed addresses",
 	RestoreDropsID:                   "after a restore, every self-managed server assumes id 1",
@@ -148,13 +148,13 @@ var bugs = [NumMutations]string{
 	DiscardSplitBrainWinner:          "the remedy for a split brain discards the data of the established ensemble",
 
 	// Bugs in session handling.
-	ExpireSessionsAfterPause: "a leader that was paused counts the pause against session timeouts",
-	KeepSilentSessions:       "a leader restarts all session timeouts after each pause",
-	ResumeWithoutQuorumCheck: "a server resumes sessions although there may be a newer leader, which has moved or ended them",
-	ResumeEndedSessions:      "a client can resume a session that has ended",
-	ForgetResumedTimeouts:    "a new leader does not learn the timeouts that clients negotiated when they resumed their sessions",
-	TrustOldConnections:      "a server keeps serving a connection whose session has moved to another connection",
-	ForgetLocalSessions:      "a server without a leader forgets the local sessions of its clients",
+	ExpireSessionsAfterPause:  "a leader that was paused counts the pause against session timeouts",
+	RestartTimeoutsAfterPause: "a leader restarts all session timeouts after each pause",
+	ResumeWithoutQuorumCheck:  "a server resumes sessions although there may be a newer leader, which has moved or ended them",
+	ResumeEndedSessions:       "a client can resume a session that has ended",
+	ForgetResumedTimeouts:     "a new leader does not learn the timeouts that clients negotiated when they resumed their sessions",
+	ServeMovedSession:         "a server keeps serving a connection whose session has moved to another connection",
+	ForgetLocalSessions:       "a server without a leader forgets the local sessions of its clients",
 
 	// Bugs in replies to clients.
 	SyncWithoutQuorumCheck: "a leader answers a sync without confirming its leadership with a quorum",
@@ -164,7 +164,7 @@ var bugs = [NumMutations]string{
 	WatchEventAfterReply:   "a client gets a watch event after the reply that shows the change",
 	ServeReadsEarly:        "a server serves reads before it knows whether its data is complete",
 
-	IgnoreTenureHistory: "servers assume that records with equal zxids are equal, although a disk was rolled back to an earlier epoch",
+	IgnoreEpochHistory: "servers assume that records with equal zxids are equal, although a disk was rolled back to an earlier epoch",
 
 	// Published ZooKeeper bugs.
 	AckNewLeaderBeforeFsync:    "a learner acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
@@ -193,12 +193,12 @@ var bugs = [NumMutations]string{
 }
 
 // String describes the planted bug.
-func (m Mutation) String() string { return bugs[m] }
+func (m PlantedBug) String() string { return bugs[m] }
 
-// position mutates a server's view of its own log, tree and configuration at the start of an election or a role.
-func (m Mutation) position(n *node, p *zab.Position) {
-	m.remembers(n, p)
-	m.claims(n, p)
+// alterPosition mutates a server's view of its own log, tree and configuration at the start of an election or a role.
+func (m PlantedBug) alterPosition(n *node, p *zab.Position) {
+	m.useStalePosition(n, p)
+	m.alterVotePosition(n, p)
 	if m == WipedServerVotes {
 		p.LostLog = false
 	}
@@ -208,45 +208,45 @@ func (m Mutation) position(n *node, p *zab.Position) {
 }
 
 // bootstrapWait returns how long empty servers wait for unreachable voters before they bootstrap.
-func (m Mutation) bootstrapWait() time.Duration {
+func (m PlantedBug) bootstrapWait() time.Duration {
 	if m == BootstrapWithoutWaiting {
 		return 0
 	}
 	return initTimeout
 }
 
-// round lets a planted bug alter the result of a round of peer discovery.
-func (m Mutation) round(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
+// alterDiscoveryRound lets a planted bug alter the result of a round of peer discovery.
+func (m PlantedBug) alterDiscoveryRound(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
 	if m == BootstrapOnDNSFailure && r.DiscoveryError != "" {
 		n.bootstrapper, r.DiscoveryError = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: 1}, false), ""
 	}
-	return m.bootstraps(n, r)
+	return m.alterBootstrapDiscovery(n, r)
 }
 
-// final reports whether a membership change is final, so that a removed server may stop voting. With the planted bug
-// LeaverStopsVotingEarly, it always returns true.
-func (m Mutation) final(version, committed wire.Zxid) bool {
-	return m == LeaverStopsVotingEarly || membership.ConfigIsFinal(version, committed)
+// isConfigFinal reports whether a membership change is final, so that a removed server may stop voting. With the planted bug
+// RemovedServerStopsVotingEarly, it always returns true.
+func (m PlantedBug) isConfigFinal(version, committed wire.Zxid) bool {
+	return m == RemovedServerStopsVotingEarly || membership.ReconfigIsComplete(version, committed)
 }
 
-// booted is called when a server has started but has not read its disk yet. With the planted bug ServeReadsEarly, the
+// onBoot is called when a server has started but has not read its disk yet. With the planted bug ServeReadsEarly, the
 // server assumes that its data are complete.
-func (m Mutation) booted(n *node) {
+func (m PlantedBug) onBoot(n *node) {
 	if m == ServeReadsEarly {
-		n.machine.Flushed(zab.DiskState{LogIntact: true})
+		n.machine.OnLogFlushed(zab.DiskState{LogIntact: true})
 	}
 }
 
 // localSessions returns the local sessions that a server keeps when it enters read-only mode.
-func (m Mutation) localSessions(n *node) *sessions.Local {
+func (m PlantedBug) localSessions(n *node) *sessions.Local {
 	if m == ForgetLocalSessions {
 		return nil
 	}
 	return n.local
 }
 
-// former returns the quorum rules that a server used before its configuration file changed.
-func (m Mutation) former(rules []string) []string {
+// alterFormerRules returns the quorum rules that a server used before its configuration file changed.
+func (m PlantedBug) alterFormerRules(rules []string) []string {
 	if m == ForgetOldQuorumRules || m == MemberRunsStandalone {
 		return nil
 	}
@@ -254,7 +254,7 @@ func (m Mutation) former(rules []string) []string {
 }
 
 // logPosition returns the log position that a server announces in an election.
-func (m Mutation) logPosition(p *zab.Position) peermsg.LogPosition {
+func (m PlantedBug) logPosition(p *zab.Position) peermsg.LogPosition {
 	c := p.LogPosition()
 	if m == VoteByCommitted {
 		c.LastZxid = p.CommittedZxid
@@ -262,20 +262,20 @@ func (m Mutation) logPosition(p *zab.Position) peermsg.LogPosition {
 	return c
 }
 
-// reads returns the highest cluster version that a server claims to support. With the planted bug
+// claimedVersion returns the highest cluster version that a server claims to support. With the planted bug
 // RaiseClusterVersionEarly, all servers claim the latest version, so the leader activates it too early.
-func (m Mutation) reads(n *node) uint8 {
+func (m PlantedBug) claimedVersion(n *node) uint8 {
 	if m == RaiseClusterVersionEarly {
 		return schema.MaxClusterVersion
 	}
 	return n.maxVersion
 }
 
-// sent lets a planted bug alter a message to another server. It returns nil if the message is dropped.
-func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
+// alterMessage lets a planted bug alter a message to another server. It returns nil if the message is dropped.
+func (m PlantedBug) alterMessage(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
 	switch p := p.(type) {
 	case *peermsg.TenureHistory:
-		if m == IgnoreTenureHistory {
+		if m == IgnoreEpochHistory {
 			return nil
 		}
 	case *peermsg.AckEpoch:
@@ -296,7 +296,7 @@ func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg
 	case *peermsg.UpToDate:
 		n.late = wire.Nobody
 	case *peermsg.Propose:
-		p = m.joins(n, to, p)
+		p = m.alterSyncProposal(n, to, p)
 		if k := len(p.Entries); m == CommitWithoutAcks && k > 0 {
 			p.Committed = p.Entries[k-1].Zxid
 		}
@@ -316,14 +316,14 @@ func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
 	n.after(0, func() {
 		if n.roleID == term {
 			n.step(zab.CurrentEpochStored{Epoch: p.Epoch})
-			n.step(zab.Received{From: to, Message: &peermsg.AckNewLeader{JoinID: p.JoinID, Zxid: z}, Now: n.now()})
+			n.step(zab.Received{From: to, Message: &peermsg.AckNewLeader{JoinAttemptID: p.JoinAttemptID, Zxid: z}, Now: n.now()})
 		}
 	})
 }
 
-// leading is called after each step of a leader, and plants the bug CommitOldEpochByMajority: before its own epoch is
+// afterLeaderStep is called after each step of a leader, and plants the bug CommitOldEpochByMajority: before its own epoch is
 // established, the leader commits any record that a majority has in its logs.
-func (m Mutation) leading(n *node, e zab.Event) {
+func (m PlantedBug) afterLeaderStep(n *node, e zab.Event) {
 	h, heard := e.(zab.Received)
 	if m != CommitOldEpochByMajority || !heard || n.leader.Serving() {
 		return
@@ -332,12 +332,12 @@ func (m Mutation) leading(n *node, e zab.Event) {
 	case *peermsg.Ack:
 		n.commitByCount(h.From, ack.Zxid)
 	case *peermsg.AckEpoch:
-		n.commitByCount(h.From, n.shared(n.w.node(h.From)))
+		n.commitByCount(h.From, n.lastCommonZxid(n.w.node(h.From)))
 	}
 }
 
-// shared returns the last record that two servers' logs have in common.
-func (n *node) shared(o *node) wire.Zxid {
+// lastCommonZxid returns the last record that two servers' logs have in common.
+func (n *node) lastCommonZxid(o *node) wire.Zxid {
 	for i := len(o.disk.log.entries) - 1; i >= 0; i-- {
 		e := &o.disk.log.entries[i]
 		if sum, ok := n.disk.log.sumAt(e.zxid); ok && sum == e.sum {
@@ -361,43 +361,43 @@ func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 		}
 	}
 	if j := &n.disk.log; have > len(n.w.voters)/2 {
-		for i := j.behind(n.tree.AppliedZxid()); i < j.behind(z); i++ {
+		for i := j.indexAfter(n.tree.AppliedZxid()); i < j.indexAfter(z); i++ {
 			n.apply(&j.entries[i].record)
 		}
 	}
 }
 
-// repeats reports whether the planted bug CommitOldEpochByMajority has already applied a record that the leader now
+// alreadyApplied reports whether the planted bug CommitOldEpochByMajority has already applied a record that the leader now
 // commits.
-func (m Mutation) repeats(n *node, r *schema.Record) bool {
+func (m PlantedBug) alreadyApplied(n *node, r *schema.Record) bool {
 	return m == CommitOldEpochByMajority && r.Zxid <= n.tree.AppliedZxid()
 }
 
 // confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session.
 // SyncWithoutQuorumCheck skips that for syncs; ResumeWithoutQuorumCheck and IgnoreLastZxidSeen skip it for sessions.
-func (m Mutation) confirm(n *node, t *sessions.PendingRequest) {
+func (m PlantedBug) confirm(n *node, t *sessions.PendingRequest) {
 	id, _ := t.ResumedSession()
 	switch {
 	case (m == ResumeWithoutQuorumCheck || m == IgnoreLastZxidSeen) && id != 0:
-		n.syncPoint(zab.SyncPoint{Ticket: t})
+		n.syncPoint(zab.SyncPoint{Token: t})
 	case m == SyncWithoutQuorumCheck && id == 0:
 		n.step(zab.Flush{Now: n.now()}) // the sync has to wait for all requests before it
-		n.syncPoint(zab.SyncPoint{Ticket: t, Zxid: n.leader.LastProposed()})
+		n.syncPoint(zab.SyncPoint{Token: t, Zxid: n.leader.LastProposed()})
 	default:
-		n.step(zab.Sync{Ticket: t})
+		n.step(zab.Sync{Token: t})
 	}
 }
 
-// admitted lets a planted bug alter the leader's reply to a session resumption. Session 0 in the reply means that there
+// alterResumeReply lets a planted bug alter the leader's reply to a session resumption. Session 0 in the reply means that there
 // is no such session.
-func (m Mutation) admitted(n *node, id wire.SessionID, f sessions.Effect) {
+func (m PlantedBug) alterResumeReply(n *node, id wire.SessionID, f sessions.Effect) {
 	if a := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); m == ResumeEndedSessions && a.Session == 0 {
 		a.Session, a.Generation = id, schema.SessionGeneration(n.leader.Epoch())<<32+1<<31
 	}
 }
 
-// attached lets a planted bug alter the list of connections that a server reports to a leader.
-func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSession {
+// alterAttachedSessions lets a planted bug alter the list of connections that a server reports to a leader.
+func (m PlantedBug) alterAttachedSessions(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	for i := range all {
 		if m == ForgetResumedTimeouts {
 			all[i].Timeout = 0
@@ -406,9 +406,9 @@ func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSess
 	return all
 }
 
-// reached is called with each of the leader's answers to a session request. The planted bug ReuseStaleSyncReply stores
+// onSessionAnswer is called with each of the leader's answers to a session request. The planted bug ReuseStaleSyncReply stores
 // sync replies here, for reuse under a later leader.
-func (m Mutation) reached(n *node, a sessions.Answer) {
+func (m PlantedBug) onSessionAnswer(n *node, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok && m == ReuseStaleSyncReply {
 		if n.synced == nil {
 			n.synced = make(map[any]wire.Zxid)
@@ -417,9 +417,9 @@ func (m Mutation) reached(n *node, a sessions.Answer) {
 	}
 }
 
-// wanted lets a planted bug observe or alter each effect of a connection before it is performed. For the bug
+// alterConnEffect lets a planted bug observe or alter each effect of a connection before it is performed. For the bug
 // IgnoreUnansweredWrites, it counts the connection's requests to the leader.
-func (m Mutation) wanted(c *conn, f connection.Effect) {
+func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
 		c.sent++
@@ -439,9 +439,9 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 	}
 }
 
-// applied lets a planted bug alter a record just before a server applies it.
-func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
-	if m == TrustOldConnections && r.Op != wire.OpCreateSession {
+// alterRecord lets a planted bug alter a record just before a server applies it.
+func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
+	if m == ServeMovedSession && r.Op != wire.OpCreateSession {
 		for _, c := range n.conns {
 			if c.session == r.Session && c.generation < r.SessionGeneration {
 				stale := *r
@@ -460,17 +460,17 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 		own.Time++
 		return &own
 	}
-	return m.ends(n, r)
+	return m.alterSessionClose(n, r)
 }
 
-// delivered lets a planted bug alter a message from the tree's request processor to a connection.
-func (m Mutation) delivered(c *conn, what any) {
+// alterDelivery lets a planted bug alter a message from the tree's request processor to a connection.
+func (m PlantedBug) alterDelivery(c *conn, what any) {
 	switch w := what.(type) {
 	case *responder.Deliver:
 		if m == WatchEventAfterReply {
 			w.Replies = eventsLast(w.Replies)
 		}
-		w.Replies = m.events(c.n, w.Replies)
+		w.Replies = m.alterEvents(c.n, w.Replies)
 	case *responder.AnsweredCount:
 		if m == IgnoreUnansweredWrites { // planted bug: after a leader change, claim that all the connection's requests were answered
 			w.Answered = c.sent
@@ -487,7 +487,7 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 }
 
 // migrationState lets a planted bug alter a server's stored state of the migration from Apache ZooKeeper.
-func (m Mutation) migrationState(d *disk) {
+func (m PlantedBug) migrationState(d *disk) {
 	if m == ForgetApacheVoterRole {
 		d.votes = false
 	}

@@ -10,24 +10,24 @@ import (
 // The planted bugs in this file reproduce published etcd and ClickHouse Keeper bugs. The variable bugs has their issue
 // numbers.
 
-// stored returns the tree to store in a checkpoint. With the planted bug CheckpointZxidAheadOfTree, it is sometimes the
+// checkpointTree returns the tree to store in a checkpoint. With the planted bug CheckpointZxidAheadOfTree, it is sometimes the
 // previous checkpoint's tree, labelled with the current zxid.
-func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
+func (m PlantedBug) checkpointTree(d *disk, t *znode.Tree) *znode.Tree {
 	if m == CheckpointZxidAheadOfTree && d.w.oneIn(2) {
 		return copyAt(d.state.tree, t.AppliedZxid())
 	}
 	return clone(t)
 }
 
-// connecting plants the bug IgnoreLastZxidSeen: the server ignores the last seen zxid in a client's connect request.
-func (m Mutation) connecting(q *wire.ConnectRequest) {
+// alterConnectRequest plants the bug IgnoreLastZxidSeen: the server ignores the last seen zxid in a client's connect request.
+func (m PlantedBug) alterConnectRequest(q *wire.ConnectRequest) {
 	if m == IgnoreLastZxidSeen {
 		q.LastZxidSeen = 0
 	}
 }
 
-// events lets a planted bug alter the replies and watch events that a client gets.
-func (m Mutation) events(n *node, all []wire.Reply) []wire.Reply {
+// alterEvents lets a planted bug alter the replies and watch events that a client gets.
+func (m PlantedBug) alterEvents(n *node, all []wire.Reply) []wire.Reply {
 	if m != LoseWatchEvents && m != RepeatWatchEvents {
 		return all
 	}

@@ -7,115 +7,115 @@ import (
 	"testing"
 )
 
-// shownBy maps each planted bug to the options of a run that detects it. Seed 0 detects the bugs that are not listed.
-var shownBy = map[Mutation]Options{
-	VoteByCommitted:             {Seed: 1, Scenario: CrashPoints},
-	LearnerMissesFirstProposal:  {Seed: 1},
-	CommitOldEpochByMajority:    {Seed: 217, Scenario: CrashPoints},
-	ServeBeforeQuorumSync:       {Seed: 106},
-	ExpireSessionsAfterPause:    {Seed: 3, Scenario: LeaderPaused},
-	SyncWithoutQuorumCheck:      {Seed: 21, Scenario: DeposedLeader},
-	WipedServerVotes:            {Seed: 69, Scenario: OneDiskWiped},
-	TrustOldConnections:         {Seed: 23, Scenario: ReconnectingClients},
-	CommitWithoutAcks:           {Seed: 19, Scenario: TwoDisksWiped},
-	RaiseClusterVersionEarly:    {Seed: 1, Scenario: Upgrading},
-	ResumeWithoutQuorumCheck:    {Seed: 127, Scenario: ReconnectingClients},
-	ResumeEndedSessions:         {Seed: 5, Scenario: ReconnectingClients},
-	ReuseStaleSyncReply:         {Seed: 5},
-	KeepSilentSessions:          {Seed: 13, Scenario: OneVoterPaused},
-	IgnoreQuorumGroups:          {Seed: 3, Scenario: Reconfiguring},
-	ForgetOldQuorumRules:        {Seed: 1, Scenario: ChangedQuorumWeights},
-	LinkDespiteDisjointQuorums:  {Seed: 4, Scenario: ChangedQuorumWeights},
-	ServeReadsEarly:             {Seed: 17},
-	ForgetLocalSessions:         {Seed: 40},
-	IgnoreTenureHistory:         {Scenario: StaleDisk},
-	BootstrapWithoutWaiting:     {Scenario: MajorityWiped},
-	VoteWithTruncatedLog:        {Seed: 3, Scenario: DiskCorruption},
-	MemberRunsStandalone:        {Seed: 1, Scenario: MemberWithStandaloneConfig},
-	LeadBeforeCutover:           {Scenario: ApacheTakeover},
-	ForgetApacheVoterRole:       {Seed: 33, Scenario: ApacheTakeover},
-	ForgetResumedTimeouts:       {Seed: 5},
-	IgnoreUnansweredWrites:      {Seed: 5},
-	ApplyKeeperOpsBeforeUpgrade: {Scenario: Upgrading},
-	BootstrapOnDNSFailure:       {Seed: 3, Scenario: SelfManagedScaling},
-	WipedServerKeepsID:          {Seed: 1, Scenario: SelfManagedScaling},
-	ForgetLeaveRequest:          {Seed: 2, Scenario: SelfManagedScaling},
-	ApplyBeforeNeededFsync:      {Scenario: SlowDisks},
-	CheckpointAheadOfWAL:        {Seed: 4, Scenario: SlowDisks},
-	VoteBeforeWALFlush:          {Seed: 1, Scenario: SlowDisks},
-	LeaverStopsVotingEarly:      {Seed: 107, Scenario: SelfManagedScaling},
+// detectedBy maps each planted bug to the options of a run that detects it. Seed 0 detects the bugs that are not listed.
+var detectedBy = map[PlantedBug]Options{
+	VoteByCommitted:               {Seed: 1, Scenario: CrashAtEveryCrashPoint},
+	LearnerMissesFirstProposal:    {Seed: 1},
+	CommitOldEpochByMajority:      {Seed: 217, Scenario: CrashAtEveryCrashPoint},
+	ServeBeforeQuorumSync:         {Seed: 106},
+	ExpireSessionsAfterPause:      {Seed: 3, Scenario: LeaderPaused},
+	SyncWithoutQuorumCheck:        {Seed: 21, Scenario: DeposedLeader},
+	WipedServerVotes:              {Seed: 69, Scenario: OneDiskWiped},
+	ServeMovedSession:             {Seed: 23, Scenario: ReconnectingClients},
+	CommitWithoutAcks:             {Seed: 19, Scenario: TwoDisksWiped},
+	RaiseClusterVersionEarly:      {Seed: 1, Scenario: Upgrading},
+	ResumeWithoutQuorumCheck:      {Seed: 127, Scenario: ReconnectingClients},
+	ResumeEndedSessions:           {Seed: 5, Scenario: ReconnectingClients},
+	ReuseStaleSyncReply:           {Seed: 5},
+	RestartTimeoutsAfterPause:     {Seed: 13, Scenario: OneVoterPaused},
+	IgnoreQuorumGroups:            {Seed: 3, Scenario: Reconfiguring},
+	ForgetOldQuorumRules:          {Seed: 1, Scenario: ChangedQuorumWeights},
+	LinkDespiteDisjointQuorums:    {Seed: 4, Scenario: ChangedQuorumWeights},
+	ServeReadsEarly:               {Seed: 17},
+	ForgetLocalSessions:           {Seed: 40},
+	IgnoreEpochHistory:            {Scenario: StaleDisk},
+	BootstrapWithoutWaiting:       {Scenario: MajorityWiped},
+	VoteWithTruncatedLog:          {Seed: 3, Scenario: DiskCorruption},
+	MemberRunsStandalone:          {Seed: 1, Scenario: MemberWithStandaloneConfig},
+	LeadBeforeCutover:             {Scenario: ApacheTakeover},
+	ForgetApacheVoterRole:         {Seed: 33, Scenario: ApacheTakeover},
+	ForgetResumedTimeouts:         {Seed: 5},
+	IgnoreUnansweredWrites:        {Seed: 5},
+	ApplyKeeperOpsBeforeUpgrade:   {Scenario: Upgrading},
+	BootstrapOnDNSFailure:         {Seed: 3, Scenario: SelfManagedScaling},
+	WipedServerKeepsID:            {Seed: 1, Scenario: SelfManagedScaling},
+	ForgetLeaveRequest:            {Seed: 2, Scenario: SelfManagedScaling},
+	ApplyBeforeNeededFsync:        {Scenario: SlowDisks},
+	CheckpointAheadOfWAL:          {Seed: 4, Scenario: SlowDisks},
+	VoteBeforeWALFlush:            {Seed: 1, Scenario: SlowDisks},
+	RemovedServerStopsVotingEarly: {Seed: 107, Scenario: SelfManagedScaling},
 
-	NeverFence:                       mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
-	FenceBothSides:                   mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
-	DiscardSplitBrainWinner:          mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
-	BootstrapDespiteProbes:           mistake(GrownFromOne, Mistake{WipeDisk, 0, false}),
-	LeadFromStaleSnapshot:            mistake(GrownFromOne, Mistake{RestoreOldestVolumeSnapshot, 0, false}),
-	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, Mistake{RunStandalone, 2, true}),
-	DialOnlyConfiguredAddress:        mistake(SelfManaged, Mistake{MoveAllServers, 0, false}),
-	RestoreDropsID:                   mistake(SelfManaged, Mistake{RestoreAllServers, 0, false}),
-	RestoreKeepsNoHistory:            {Seed: 1, Scenario: OperatorMistakes, Plan: &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
-	TrustEqualZxids:                  mistake(FromStandalone),
-	DiscardDivergedData:              {Seed: 1, Scenario: OperatorMistakes, Plan: &Plan{Setup: FromStandalone, Servers: 3}},
+	NeverFence:                       mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	FenceBothSides:                   mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	DiscardSplitBrainWinner:          mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	BootstrapDespiteProbes:           mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, false}),
+	LeadFromStaleSnapshot:            mistake(GrownFromOneServer, OperatorError{RestoreOldestVolumeSnapshot, 0, false}),
+	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, OperatorError{RunStandalone, 2, true}),
+	DialOnlyConfiguredAddress:        mistake(SelfManaged, OperatorError{MoveAllServers, 0, false}),
+	RestoreDropsID:                   mistake(SelfManaged, OperatorError{RestoreAllServers, 0, false}),
+	RestoreKeepsNoHistory:            {Seed: 1, Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
+	AssumeEqualZxidsMeanEqualTrees:   mistake(FromStandalone),
+	DiscardDivergedData:              {Seed: 1, Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Deployment: FromStandalone, Servers: 3}},
 }
 
-func mistake(setup Setup, mistakes ...Mistake) Options {
-	return Options{Scenario: OperatorMistakes, Plan: &Plan{setup, 3, mistakes}}
+func mistake(setup InitialDeployment, mistakes ...OperatorError) Options {
+	return Options{Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{setup, 3, mistakes}}
 }
 
 // scenarioFor maps a planted bug to the scenario that detects it soonest. Bugs that are not listed use the scenario
 // Ordinary.
-var scenarioFor = map[Mutation]Scenario{
-	BootstrapWithoutWaiting:     MajorityWiped,
-	WipedServerVotes:            OneDiskWiped,
-	SyncWithoutQuorumCheck:      DeposedLeader,
-	VoteByCommitted:             CrashPoints,
-	CommitWithoutAcks:           TwoDisksWiped,
-	CommitOldEpochByMajority:    CrashPoints,
-	ExpireSessionsAfterPause:    LeaderPaused,
-	TrustOldConnections:         ReconnectingClients,
-	RaiseClusterVersionEarly:    Upgrading,
-	ApplyKeeperOpsBeforeUpgrade: Upgrading,
-	ResumeWithoutQuorumCheck:    ReconnectingClients,
-	ResumeEndedSessions:         ReconnectingClients,
-	KeepSilentSessions:          OneVoterPaused,
-	IgnoreQuorumGroups:          Reconfiguring,
-	ForgetOldQuorumRules:        ChangedQuorumWeights,
-	LinkDespiteDisjointQuorums:  ChangedQuorumWeights,
-	IgnoreTenureHistory:         StaleDisk,
-	VoteWithTruncatedLog:        DiskCorruption,
-	MemberRunsStandalone:        MemberWithStandaloneConfig,
-	LeadBeforeCutover:           ApacheTakeover,
-	ForgetApacheVoterRole:       ApacheTakeover,
-	AckNewLeaderBeforeFsync:     InterruptedSyncs,
-	SetCurrentEpochBeforeSync:   InterruptedSyncs,
-	KeepTruncatedTail:           InterruptedSyncs,
-	VoteWithTruncatedZxid:       InterruptedSyncs,
-	HistoryWithGap:              InterruptedSyncs,
-	BootstrapOnDNSFailure:       SelfManagedScaling,
-	WipedServerKeepsID:          SelfManagedScaling,
-	LeaverStopsVotingEarly:      SelfManagedScaling,
-	ForgetLeaveRequest:          SelfManagedScaling,
-	ApplyBeforeNeededFsync:      SlowDisks,
-	CheckpointAheadOfWAL:        SlowDisks,
-	VoteBeforeWALFlush:          SlowDisks,
+var scenarioFor = map[PlantedBug]Scenario{
+	BootstrapWithoutWaiting:       MajorityWiped,
+	WipedServerVotes:              OneDiskWiped,
+	SyncWithoutQuorumCheck:        DeposedLeader,
+	VoteByCommitted:               CrashAtEveryCrashPoint,
+	CommitWithoutAcks:             TwoDisksWiped,
+	CommitOldEpochByMajority:      CrashAtEveryCrashPoint,
+	ExpireSessionsAfterPause:      LeaderPaused,
+	ServeMovedSession:             ReconnectingClients,
+	RaiseClusterVersionEarly:      Upgrading,
+	ApplyKeeperOpsBeforeUpgrade:   Upgrading,
+	ResumeWithoutQuorumCheck:      ReconnectingClients,
+	ResumeEndedSessions:           ReconnectingClients,
+	RestartTimeoutsAfterPause:     OneVoterPaused,
+	IgnoreQuorumGroups:            Reconfiguring,
+	ForgetOldQuorumRules:          ChangedQuorumWeights,
+	LinkDespiteDisjointQuorums:    ChangedQuorumWeights,
+	IgnoreEpochHistory:            StaleDisk,
+	VoteWithTruncatedLog:          DiskCorruption,
+	MemberRunsStandalone:          MemberWithStandaloneConfig,
+	LeadBeforeCutover:             ApacheTakeover,
+	ForgetApacheVoterRole:         ApacheTakeover,
+	AckNewLeaderBeforeFsync:       InterruptedSyncs,
+	SetCurrentEpochBeforeSync:     InterruptedSyncs,
+	KeepTruncatedTail:             InterruptedSyncs,
+	VoteWithTruncatedZxid:         InterruptedSyncs,
+	HistoryWithGap:                InterruptedSyncs,
+	BootstrapOnDNSFailure:         SelfManagedScaling,
+	WipedServerKeepsID:            SelfManagedScaling,
+	RemovedServerStopsVotingEarly: SelfManagedScaling,
+	ForgetLeaveRequest:            SelfManagedScaling,
+	ApplyBeforeNeededFsync:        SlowDisks,
+	CheckpointAheadOfWAL:          SlowDisks,
+	VoteBeforeWALFlush:            SlowDisks,
 }
 
 // TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must
 // pass without it. TestKnown covers the bugs of other projects.
 func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
-	for m := NoMutation + 1; m < NumMutations; m++ {
+	for m := NoPlantedBug + 1; m < NumPlantedBugs; m++ {
 		if slices.ContainsFunc(knownBugs, func(b knownBug) bool { return b.put == m }) {
 			continue
 		}
 		t.Run(fmt.Sprint(m), func(t *testing.T) {
-			o := shownBy[m]
-			o.Mutation = m
+			o := detectedBy[m]
+			o.PlantedBug = m
 			_, err := Run(o)
 			if err == nil {
 				o, err = search(t, m)
 			}
 			t.Logf("%.300s", err)
-			o.Mutation = NoMutation
+			o.PlantedBug = NoPlantedBug
 			if _, err := Run(o); err != nil {
 				t.Errorf("seed %d also fails without the planted bug: %v", o.Seed, err)
 			}
@@ -123,47 +123,47 @@ func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
 	}
 }
 
-// finds maps each invariant to a planted bug that violates it.
-var finds = map[Check]Mutation{
-	Integrity:          HistoryWithGap,
-	Agreement:          LearnerSkipsTruncation,
-	TotalOrder:         SkipCommitsDuringSync,
-	LocalPrimaryOrder:  SkipCommitsDuringSync,
-	GlobalPrimaryOrder: IgnoreTenureHistory,
-	PrimaryIntegrity:   ServeBeforeQuorumSync,
-	PrefixConsistency:  HistoryWithGap,
-	OneLeader:          BootstrapWithoutWaiting,
-	Durability:         AckBeforeFsync,
-	Synchronization:    LearnerMissesFirstProposal,
-	EqualTrees:         KeepEphemeralsDuringSync,
-	Linearizability:    SyncWithoutQuorumCheck,
-	RequestSemantics:   ReadOvertakesWrite,
-	SessionSemantics:   ExpireSessionsAfterPause,
-	WatchSemantics:     WatchEventAfterReply,
-	ClusterVersions:    RaiseClusterVersionEarly,
-	MembershipSafety:   WipedServerKeepsID,
-	Progress:           IgnoreVotesAfterBadMessage,
-	Soundness:          KeepTruncatedTail,
-	OneWritableGroup:   NeverFence,
-	Bootstrap:          StandaloneBootstrapsWithoutPeers,
-	SameTree:           TrustEqualZxids,
-	LastCopyKept:       DiscardDivergedData,
-	IntactMajority:     FenceBothSides,
-	RemediesWork:       DiscardSplitBrainWinner,
+// violatedBy maps each invariant to a planted bug that violates it.
+var violatedBy = map[Invariant]PlantedBug{
+	Integrity:                   HistoryWithGap,
+	Agreement:                   LearnerSkipsTruncation,
+	TotalOrder:                  SkipCommitsDuringSync,
+	LocalPrimaryOrder:           SkipCommitsDuringSync,
+	GlobalPrimaryOrder:          IgnoreEpochHistory,
+	PrimaryIntegrity:            ServeBeforeQuorumSync,
+	PrefixConsistency:           HistoryWithGap,
+	OneLeader:                   BootstrapWithoutWaiting,
+	Durability:                  AckBeforeFsync,
+	Synchronization:             LearnerMissesFirstProposal,
+	EqualTrees:                  KeepEphemeralsDuringSync,
+	Linearizability:             SyncWithoutQuorumCheck,
+	RequestSemantics:            ReadOvertakesWrite,
+	SessionSemantics:            ExpireSessionsAfterPause,
+	WatchSemantics:              WatchEventAfterReply,
+	MixedVersionCompatibility:   RaiseClusterVersionEarly,
+	MembershipSafety:            WipedServerKeepsID,
+	Liveness:                    IgnoreVotesAfterBadMessage,
+	NoPanicOrDecodeError:        KeepTruncatedTail,
+	NoSplitBrain:                NeverFence,
+	NoSecondBootstrap:           StandaloneBootstrapsWithoutPeers,
+	FollowerMatchesLeader:       AssumeEqualZxidsMeanEqualTrees,
+	LastCopyNeverDeleted:        DiscardDivergedData,
+	IntactMajorityServes:        FenceBothSides,
+	RepairAdviceRestoresService: DiscardSplitBrainWinner,
 }
 
 // TestChecks_EachDetectsAPlantedBug checks that every invariant detects at least one planted bug.
 func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
 	for _, h := range Invariants {
-		t.Run(string(h.Check), func(t *testing.T) {
-			m := finds[h.Check]
+		t.Run(string(h.Invariant), func(t *testing.T) {
+			m := violatedBy[h.Invariant]
 			for seed := range 1000 {
 				o := runFor(m, seed)
-				if seed == 0 && shownBy[m].Seed > 0 {
-					o = shownBy[m]
-					o.Mutation = m
+				if seed == 0 && detectedBy[m].Seed > 0 {
+					o = detectedBy[m]
+					o.PlantedBug = m
 				}
-				if _, err := Run(o); slices.Contains(broken(err), h.Check) {
+				if _, err := Run(o); slices.Contains(violatedInvariants(err), h.Invariant) {
 					t.Logf("seed %d: %.300s", o.Seed, err)
 					return
 				}
@@ -175,25 +175,25 @@ func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
 
 // runFor returns the options for a run with the given seed and planted bug, in the scenario that detects the bug
 // soonest.
-func runFor(m Mutation, seed int) Options {
-	o := Options{Seed: uint64(seed), Scenario: scenarioFor[m], Mutation: m}
-	if o.Plan = shownBy[m].Plan; o.Plan != nil {
+func runFor(m PlantedBug, seed int) Options {
+	o := Options{Seed: uint64(seed), Scenario: scenarioFor[m], PlantedBug: m}
+	if o.OperatorPlan = detectedBy[m].OperatorPlan; o.OperatorPlan != nil {
 		o.Scenario = OperatorMistakes
 	}
 	return o
 }
 
-// broken returns the checks that have failed in a run.
-func broken(err error) []Check {
+// violatedInvariants returns the checks that have failed in a run.
+func violatedInvariants(err error) []Invariant {
 	if f := (*Failure)(nil); errors.As(err, &f) {
-		return f.Checks
+		return f.Violated
 	}
 	return nil
 }
 
 // search looks for another seed that detects a planted bug. The recorded seed may stop detecting it after any change to
 // the servers or the simulator.
-func search(t *testing.T, m Mutation) (Options, error) {
+func search(t *testing.T, m PlantedBug) (Options, error) {
 	t.Helper()
 	for seed := range 3000 {
 		o := runFor(m, seed)

@@ -46,7 +46,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	}
 	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link fills in these fields from the peer's handshake (Hello)
 		stamped := *info
-		stamped.ClusterVersion = w.o.Mutation.reads(from)
+		stamped.ClusterVersion = w.o.PlantedBug.claimedVersion(from)
 		m = &stamped
 	}
 	side := 1 - s.p.side(from)
@@ -120,7 +120,7 @@ func (p *pair) connect() {
 	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].acceptsConnections() || !p.n[1].acceptsConnections() || !w.quorumsIntersect(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
 		return
 	}
-	if !shakeHands(p.n[0], p.n[1]) {
+	if !handshakeSucceeds(p.n[0], p.n[1]) {
 		w.after(time.Second, p.reconnect)
 		return
 	}
@@ -194,9 +194,9 @@ func (w *world) eachLink(n *node, f func(*pair)) {
 
 // roundTrip encodes and decodes a message, as a real link does.
 func (w *world) roundTrip(m peermsg.PeerMessage) peermsg.PeerMessage {
-	got, err := peermsg.UnpackPeer(w.peerPacker.PackPeer(nil, m))
+	got, err := peermsg.UnpackMessage(w.peerPacker.PackMessage(nil, m))
 	if err != nil {
-		w.fail(Soundness, "%T: %v", m, err)
+		w.fail(NoPanicOrDecodeError, "%T: %v", m, err)
 		return m
 	}
 	return got

@@ -51,7 +51,7 @@ type node struct {
 	machine              *lifecycle.Machine
 	started              bool                // the server's state machine has been started
 	elections            uint64              // id of the latest election that the server has started
-	has                  peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
+	servingPosition      peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch
 	diverged             bool // the disk has committed records that the other servers have lost: see planStaleDisk
 	trusted              bool // the server was started with trustEmptyServers
@@ -63,8 +63,8 @@ type node struct {
 	serving   bool
 	flushing  bool
 	receiving bool
-	probed    []wire.Zxid    // zxids of requested digests that are not applied yet
-	join      peermsg.JoinID // id of the attempt to follow the leader; 0 if this server leads
+	probed    []wire.Zxid           // zxids of requested digests that are not applied yet
+	join      peermsg.JoinAttemptID // id of the attempt to follow the leader; 0 if this server leads
 
 	localEnabled, upgradingEnabled bool             // localSessionsEnabled, localSessionsUpgradingEnabled
 	local                          *sessions.Local  // nil without local sessions
@@ -85,23 +85,23 @@ type node struct {
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}
-	ticked    time.Duration     // time of the last session tick; for the planted bugs ExpireSessionsAfterPause and KeepSilentSessions
+	ticked    time.Duration     // time of the last session tick; for the planted bugs ExpireSessionsAfterPause and RestartTimeoutsAfterPause
 	synced    map[any]wire.Zxid // earlier sync replies; for the planted bug ReuseStaleSyncReply
-	stale     remembered        // the log's state before its last truncation
-	joined    remembered        // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
+	stale     staleLogView      // the log's state before its last truncation
+	joined    staleLogView      // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
 	deafSince int               // the incarnation that drops all votes; for the planted bug IgnoreVotesAfterBadMessage
 
 	treeConfig treeConfig
 
 	machineConfig
-	forked    bool             // the leader has reported that this server's log has diverged
-	refusedBy *node            // the last server whose handshake with this one was rejected
-	winner    string           // the address of the server that has fenced this one
-	conflict  *peermsg.Lineage // the peer on the other side of the split brain that this server reports
+	forked    bool                    // the leader has reported that this server's log has diverged
+	refusedBy *node                   // the last server whose handshake with this one was rejected
+	winner    string                  // the address of the server that has fenced this one
+	conflict  *peermsg.SplitBrainInfo // the peer on the other side of the split brain that this server reports
 
 	bootstrapState
 	memberRuntime
-	following
+	apacheFollowState
 
 	conns []*conn
 	next  time.Duration // when the next tick is due
@@ -195,8 +195,8 @@ func (n *node) boot() {
 	n.loadMemberState()
 	n.tree, n.index, n.delivered = clone(d.state.tree), d.state.index, d.state.last
 	n.responder = responder.New(n.tree, 0, "")
-	if n.maxVersion >= schema.ClusterVersionKeeper {
-		n.responder.SetKeeper(responder.KeeperInfo{Features: wire.AllFeatures})
+	if n.maxVersion >= schema.ClusterVersionKeeperOps {
+		n.responder.SetKeeperInfo(responder.KeeperInfo{Features: wire.AllFeatures})
 	}
 	if n.local = nil; n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
 		n.local = sessions.NewLocal(n.id, 2*tickEvery, n.now(), n.wall())
@@ -212,11 +212,11 @@ func (n *node) boot() {
 	last, _ := d.log.last()
 	n.tracef("starts: %s", d)
 	upTo := max(min(d.committed, last), d.state.zxid)
-	for _, e := range d.log.entries[d.log.behind(n.tree.AppliedZxid()):d.log.behind(upTo)] {
+	for _, e := range d.log.entries[d.log.indexAfter(n.tree.AppliedZxid()):d.log.indexAfter(upTo)] {
 		n.apply(&e.record)
 	}
 	n.tail = nil
-	if rest := d.log.entries[d.log.behind(upTo):]; len(rest) > 0 {
+	if rest := d.log.entries[d.log.indexAfter(upTo):]; len(rest) > 0 {
 		b := &zab.Batch{}
 		for _, e := range rest {
 			b.Records = append(b.Records, e.record)
@@ -233,14 +233,14 @@ func (n *node) boot() {
 	n.next = n.now() + tickEvery
 	n.after(tickEvery, n.tick)
 	if n.bootstrapper != nil {
-		n.round()
+		n.discoveryRound()
 		return
 	}
 	if !n.hasTakenOver() {
 		return
 	}
-	w.o.Mutation.booted(n)
-	if w.oneIn(8) && w.operating == nil {
+	w.o.PlantedBug.onBoot(n)
+	if w.oneIn(8) && w.operatorState == nil {
 		n.after(w.randUpTo(time.Second), n.start) // a slow recovery
 		return
 	}
@@ -266,7 +266,7 @@ func (n *node) endIncarnation() {
 	if n.apacheConn != nil {
 		n.apacheConn.closed = true
 	}
-	n.following = following{early: n.early}
+	n.apacheFollowState = apacheFollowState{early: n.early}
 	for _, c := range n.conns {
 		c.broken(n.w.randUpTo(10 * time.Millisecond))
 	}
@@ -322,7 +322,7 @@ func (n *node) down(peer wire.ServerID) {
 func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchSessions); ok {
 		for _, id := range t.Sessions {
-			n.w.chain.arrived(id, n)
+			n.w.history.arrived(id, n)
 		}
 	}
 }
@@ -330,17 +330,17 @@ func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 // received handles a peer's message.
 func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 	if peermsg.MinClusterVersion(m) > n.maxVersion {
-		n.w.fail(ClusterVersions, "%v gets a %T from server %d, which its binary cannot decode", n, m, from)
+		n.w.fail(MixedVersionCompatibility, "%v gets a %T from server %d, which its binary cannot decode", n, m, from)
 	}
 	if n.w.tracing() {
 		n.tracef("<- %d %s", from, show(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
-		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // the link is no longer allowed: one of the two servers has received data since the handshake
+		if s := n.streams[from]; n.w.operatorState != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // the link is no longer allowed: one of the two servers has received data since the handshake
 			s.sever([2]time.Duration{})
 			return
 		}
-		if n.w.o.Mutation.dropsVote(n) {
+		if n.w.o.PlantedBug.dropsVote(n) {
 			return
 		}
 		n.elect(election.Received{From: from, Notification: m})
@@ -350,12 +350,12 @@ func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 		n.send(answer.To, answer.Message)
 	}
 	if pass {
-		n.pass(from, m)
+		n.forwardToRole(from, m)
 	}
 }
 
-// pass forwards a peer's message to the leader or follower role.
-func (n *node) pass(from wire.ServerID, m peermsg.PeerMessage) {
+// forwardToRole forwards a peer's message to the leader or follower role.
+func (n *node) forwardToRole(from wire.ServerID, m peermsg.PeerMessage) {
 	if n.leader != nil {
 		n.leaderReceived(from, m)
 	} else {
@@ -364,7 +364,7 @@ func (n *node) pass(from wire.ServerID, m peermsg.PeerMessage) {
 }
 
 func (n *node) send(to wire.ServerID, m peermsg.PeerMessage) {
-	if m = n.w.o.Mutation.sent(n, to, n.w.o.Scenario.sent(n, to, m)); m == nil {
+	if m = n.w.o.PlantedBug.alterMessage(n, to, n.w.o.Scenario.sent(n, to, m)); m == nil {
 		return
 	}
 	if n.w.tracing() {

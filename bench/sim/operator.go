@@ -15,50 +15,50 @@ import (
 //
 //	form the ensemble -> mistakes -> the network heals -> 10 s -> check -> remedies, one at a time -> check
 
-// Setup is the way in which the ensemble was formed before the operator's mistakes.
-type Setup int
+// InitialDeployment is the way in which the ensemble was formed before the operator's mistakes.
+type InitialDeployment int
 
 // The ways to form an ensemble.
 const (
-	Static         Setup = iota // configured with server.N lines
-	SelfManaged                 // configured with ensemble.servers, and bootstrapped by all servers together
-	GrownFromOne                // ensemble.servers and ensemble.size=1 on the first server; the others joined it
-	FromStandalone              // server.N lines on servers that have each run standalone
-	NumSetups
+	Static             InitialDeployment = iota // configured with server.N lines
+	SelfManaged                                 // configured with ensemble.servers, and bootstrapped by all servers together
+	GrownFromOneServer                          // ensemble.servers and ensemble.size=1 on the first server; the others joined it
+	FromStandalone                              // server.N lines on servers that have each run standalone
+	NumDeployments
 )
 
-func (s Setup) String() string {
+func (s InitialDeployment) String() string {
 	return [...]string{"static", "self-managed", "grown", "from standalone"}[s]
 }
 
-// Plan describes a run of the scenario OperatorMistakes: the initial ensemble, and the mistakes that the operator
+// OperatorPlan describes a run of the scenario OperatorMistakes: the initial ensemble, and the mistakes that the operator
 // makes.
-type Plan struct {
-	Setup    Setup
-	Servers  int
-	Mistakes []Mistake
+type OperatorPlan struct {
+	Deployment     InitialDeployment
+	Servers        int
+	OperatorErrors []OperatorError
 }
 
 // spares is the number of extra machines, for clones and for scaling up.
 const spares = 2
 
-// operating is the state of the scenario in which a simulated operator makes mistakes.
-type operating struct {
-	plan      Plan
+// operatorState is the state of the scenario in which a simulated operator makes mistakes.
+type operatorState struct {
+	plan      OperatorPlan
 	snapshots map[*node][]disk // volume snapshots, oldest first
 	damaged   map[*node]bool   // servers that a mistake has taken out of the ensemble, or rolled back
 	separated bool             // some server could not find the ensemble, so that a split brain was possible
 	backup    *state           // a backup taken before the operator's first mistake
 	restoring []*node          // self-managed servers that have not served since a restore on empty disks
 	hostsUsed int              // number of new addresses handed out
-	ledger
+	ackedWrites
 }
 
 // drawPlan returns a random sequence of mistakes for up to seven servers.
-func (w *world) drawPlan() Plan {
-	p := Plan{Setup: Setup(w.rnd.IntN(int(FromStandalone))), Servers: pick(w, []int{3, 3, 5, 7})}
+func (w *world) drawPlan() OperatorPlan {
+	p := OperatorPlan{Deployment: InitialDeployment(w.rnd.IntN(int(FromStandalone))), Servers: pick(w, []int{3, 3, 5, 7})}
 	for range 1 + w.rnd.IntN(8) {
-		p.Mistakes = append(p.Mistakes, Mistake{Kind: MistakeKind(w.rnd.IntN(int(NumMistakeKinds))), Server: w.rnd.IntN(p.Servers), Partitioned: w.oneIn(3)})
+		p.OperatorErrors = append(p.OperatorErrors, OperatorError{Kind: OperatorErrorKind(w.rnd.IntN(int(NumOperatorErrorKinds))), Server: w.rnd.IntN(p.Servers), PartitionedAfterwards: w.oneIn(3)})
 	}
 	return p
 }
@@ -66,9 +66,9 @@ func (w *world) drawPlan() Plan {
 // configureOperating sets the parameters of the scenario OperatorMistakes. It disables random faults and ordinary
 // clients; the only writes come from world.write.
 func (w *world) configureOperating(voters, observers *int) {
-	w.operating = &operating{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool), ledger: ledger{acked: make(map[string]time.Duration)}}
-	if w.o.Plan != nil {
-		w.plan = *w.o.Plan
+	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool), ackedWrites: ackedWrites{acked: make(map[string]time.Duration)}}
+	if w.o.OperatorPlan != nil {
+		w.plan = *w.o.OperatorPlan
 	} else {
 		w.plan = w.drawPlan()
 	}
@@ -97,19 +97,19 @@ func (w *world) planOperating() {
 	for i, n := range members {
 		w.configure(n)
 		switch {
-		case w.plan.Setup == FromStandalone:
+		case w.plan.Deployment == FromStandalone:
 			w.runStandalone(n)
-		case w.plan.Setup == GrownFromOne && i == 0:
+		case w.plan.Deployment == GrownFromOneServer && i == 0:
 			n.size, n.seeds = 1, []string{n.address()}
 			n.boot()
-		case w.plan.Setup == GrownFromOne:
+		case w.plan.Deployment == GrownFromOneServer:
 			w.at(4*time.Second, n.boot)
 		default:
 			w.at(w.randUpTo(200*time.Millisecond), n.boot)
 		}
 	}
 	w.write()
-	if w.plan.Setup == FromStandalone {
+	if w.plan.Deployment == FromStandalone {
 		w.at(2*standaloneTime, func() { w.makeMistakes(nil) })
 		return
 	}
@@ -118,7 +118,7 @@ func (w *world) planOperating() {
 
 // configure gives a server the correct configuration for the ensemble, undoing any mistake.
 func (w *world) configure(n *node) {
-	n.managed, n.standalone = w.plan.Setup == SelfManaged || w.plan.Setup == GrownFromOne, false
+	n.managed, n.standalone = w.plan.Deployment == SelfManaged || w.plan.Deployment == GrownFromOneServer, false
 	n.seeds, n.size, n.file = nil, w.plan.Servers, quorum.Config{Voters: w.voters}
 }
 
@@ -128,7 +128,7 @@ func (w *world) awaitEnsemble() {
 	members := w.nodes[:w.plan.Servers]
 	w.snapshotAll()
 	complete := !slices.ContainsFunc(members, func(n *node) bool {
-		return !n.serving || len(n.servers().Voters) != membership.VoterCount(len(members)) || len(n.servers().AllServers()) != len(members)
+		return !n.serving || len(n.servers().Voters) != membership.TargetVoterCount(len(members)) || len(n.servers().AllServers()) != len(members)
 	})
 	if !complete {
 		w.after(time.Second, w.awaitEnsemble)
@@ -138,7 +138,7 @@ func (w *world) awaitEnsemble() {
 	w.after(time.Duration(1+w.o.Seed%2)*time.Second, w.takeBackup) // in half of the runs, no write follows the backup
 	w.after(2*time.Second, func() {
 		w.firstMistake = w.now
-		w.makeMistakes(w.plan.Mistakes)
+		w.makeMistakes(w.plan.OperatorErrors)
 	})
 }
 
@@ -151,7 +151,7 @@ func (w *world) snapshotAll() {
 }
 
 // makeMistakes carries out the operator's remaining mistakes in sequence, and then ends all partitions.
-func (w *world) makeMistakes(rest []Mistake) {
+func (w *world) makeMistakes(rest []OperatorError) {
 	if len(rest) == 0 {
 		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
 		return
@@ -167,7 +167,7 @@ func (w *world) makeMistakes(rest []Mistake) {
 // mayLink reports whether two servers can connect. Each dials the address that its configuration has for the other's
 // id. A server that accepts unlisted peers dials the address in the peer's Hello instead.
 func (w *world) mayLink(a, b *node) bool {
-	if w.operating == nil {
+	if w.operatorState == nil {
 		return true
 	}
 	if !a.member() || !b.member() || a.id == b.id || a.streams[b.id] != nil || b.streams[a.id] != nil {

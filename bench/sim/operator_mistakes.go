@@ -9,47 +9,47 @@ import (
 	"troupe/wire"
 )
 
-// MistakeKind is an operator action that can harm an ensemble.
-type MistakeKind int
+// OperatorErrorKind is an operator action that can harm an ensemble.
+type OperatorErrorKind int
 
 // The kinds of operator mistakes. In a statically configured ensemble, the mistakes that concern peer discovery only
 // restart the server.
 const (
-	WipeDisk                    MistakeKind = iota
-	RestoreOldestVolumeSnapshot             // restore the server's first volume snapshot
-	RestoreAnyVolumeSnapshot                // restore a volume snapshot of any age
-	CloneServer                             // also start a volume snapshot on a second machine
-	RunStandalone                           // replace the server by a machine that runs standalone first
-	SetSizeToOne                            // set ensemble.size=1
-	SetSelfAsOnlySeed                       // configure the server as the only seed
-	ScaleUp                                 // start a further server
-	ScaleDown                               // make the server leave the ensemble, and stop it
-	ScaleDownAbrupt                         // stop the server without leaving the ensemble
-	StaleDNS                                // for a while, discovery finds only the server itself
-	MoveServer                              // restart the server at a new address
-	SwapAddresses                           // restart the server and the next one with swapped addresses
-	MoveAllServers                          // restart all servers at new addresses
-	RestoreOneServer                        // restore a backup on this server only
-	RestoreAllServers                       // restore a backup on all servers, in place
-	RestoreOnEmptyDisks                     // restore a backup on all servers, on empty disks
-	NumMistakeKinds
+	WipeDisk                    OperatorErrorKind = iota
+	RestoreOldestVolumeSnapshot                   // restore the server's first volume snapshot
+	RestoreAnyVolumeSnapshot                      // restore a volume snapshot of any age
+	CloneServer                                   // also start a volume snapshot on a second machine
+	RunStandalone                                 // replace the server by a machine that runs standalone first
+	SetEnsembleSizeToOne                          // set ensemble.size=1
+	SetSelfAsOnlySeed                             // configure the server as the only seed
+	ScaleUp                                       // start a further server
+	ScaleDown                                     // make the server leave the ensemble, and stop it
+	ScaleDownAbrupt                               // stop the server without leaving the ensemble
+	StaleDNS                                      // for a while, discovery finds only the server itself
+	MoveServer                                    // restart the server at a new address
+	SwapAddresses                                 // restart the server and the next one with swapped addresses
+	MoveAllServers                                // restart all servers at new addresses
+	RestoreOneServer                              // restore a backup on this server only
+	RestoreAllServers                             // restore a backup on all servers, in place
+	RestoreOnEmptyDisks                           // restore a backup on all servers, on empty disks
+	NumOperatorErrorKinds
 )
 
-func (k MistakeKind) String() string {
+func (k OperatorErrorKind) String() string {
 	return [...]string{"wipe the disk", "restore the oldest snapshot", "restore a snapshot", "clone", "run standalone", "edit the size",
 		"edit the seeds", "scale up", "scale down", "scale down without leave", "stale DNS",
 		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks"}[k]
 }
 
-// Mistake is one harmful operator action, and the server that it affects.
-type Mistake struct {
-	Kind        MistakeKind
-	Server      int  // the server's index
-	Partitioned bool // the server cannot reach the others for a while afterwards
+// OperatorError is one harmful operator action, and the server that it affects.
+type OperatorError struct {
+	Kind                  OperatorErrorKind
+	Server                int  // the server's index
+	PartitionedAfterwards bool // the server cannot reach the others for a while afterwards
 }
 
-func (m Mistake) String() string {
-	if m.Partitioned {
+func (m OperatorError) String() string {
+	if m.PartitionedAfterwards {
 		return fmt.Sprintf("%v on h%d, partitioned", m.Kind, m.Server)
 	}
 	return fmt.Sprintf("%v on h%d", m.Kind, m.Server)
@@ -61,7 +61,7 @@ const (
 )
 
 // makeMistake carries out one operator mistake, such as wiping a disk or cloning a server.
-func (w *world) makeMistake(m Mistake) {
+func (w *world) makeMistake(m OperatorError) {
 	n := w.nodes[m.Server]
 	w.interruptRestore(m.Kind)
 	switch m.Kind {
@@ -77,8 +77,8 @@ func (w *world) makeMistake(m Mistake) {
 		w.replaceDisk(n, newDisk(w, n).copied())
 		n.idle = w.o.Seed%3 == 1
 		w.runStandalone(n)
-	case SetSizeToOne, SetSelfAsOnlySeed:
-		w.edit(n, m.Kind)
+	case SetEnsembleSizeToOne, SetSelfAsOnlySeed:
+		w.misconfigure(n, m.Kind)
 	case ScaleUp:
 		n = w.addServer()
 	case ScaleDown, ScaleDownAbrupt:
@@ -105,7 +105,7 @@ func (w *world) makeMistake(m Mistake) {
 			w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no leftover member of the old ensemble
 		}
 	}
-	if m.Partitioned && n != nil {
+	if m.PartitionedAfterwards && n != nil {
 		isolation(w, n, partitionTime)
 		w.healed, w.separated = max(w.healed, w.now+partitionTime), true
 	}
@@ -113,16 +113,16 @@ func (w *world) makeMistake(m Mistake) {
 
 // interruptRestore models a documented limitation: self-managed servers that are restored on empty disks bootstrap,
 // which needs all of them. So if a mistake removes or adds a server before they have served, they count as damaged too.
-func (w *world) interruptRestore(kind MistakeKind) {
+func (w *world) interruptRestore(kind OperatorErrorKind) {
 	switch kind {
-	case SetSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
+	case SetEnsembleSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
 		return
 	}
 	for _, n := range w.restoring {
 		w.damaged[n] = true
 	}
 	for _, n := range w.nodes { // after a bootstrap from a restore, the first voter may still be the only one
-		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) && len(n.servers().Voters) < membership.VoterCount(len(n.servers().AllServers())) {
+		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) && len(n.servers().Voters) < membership.TargetVoterCount(len(n.servers().AllServers())) {
 			w.damaged[n] = true
 		}
 	}
@@ -182,8 +182,8 @@ func (w *world) runStandalone(n *node) {
 	})
 }
 
-// edit restarts a server with a wrong configuration that lets it form an ensemble on its own.
-func (w *world) edit(n *node, kind MistakeKind) {
+// misconfigure restarts a server with a wrong configuration that lets it form an ensemble on its own.
+func (w *world) misconfigure(n *node, kind OperatorErrorKind) {
 	w.stop(n)
 	if n.size = 1; kind == SetSelfAsOnlySeed {
 		n.seeds = []string{n.address()}

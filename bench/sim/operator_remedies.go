@@ -17,28 +17,28 @@ const (
 	remedyTime  = 6 * time.Second // how long the operator waits after each repair step
 )
 
-// remedy follows the repair advice of one unavailable server at a time, until every running server is serving. It fails
+// followAdvice follows the repair advice of one unavailable server at a time, until every running server is serving. It fails
 // the run once the remaining attempts are used up.
-func (w *world) remedy(left int) {
+func (w *world) followAdvice(left int) {
 	waiting := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.alive || n.serving })
 	switch {
 	case len(waiting) == 0:
 		w.checkRemedied()
 		return
 	case left == 0:
-		w.fail(RemediesWork, "the remedies do not restore service: %s", w.describeAll())
+		w.fail(RepairAdviceRestoresService, "the remedies do not restore service: %s", w.describeAll())
 		return
 	}
 	for i := range waiting { // skip servers whose remedy has to be applied to another server
 		n := waiting[(i+left)%len(waiting)]
 		if state := n.state(); n.followRemedy() {
-			w.result.Remedies++
+			w.result.OperatorRepairs++
 			w.tracef("REMEDY: %s", state)
 			w.summarize("the operator follows the advice: %s", state)
 			break
 		}
 	}
-	w.after(remedyTime, func() { w.remedy(left - 1) })
+	w.after(remedyTime, func() { w.followAdvice(left - 1) })
 }
 
 func (n *node) diagnose() lifecycle.Diagnosis {
@@ -55,7 +55,7 @@ func (n *node) followRemedy() bool {
 	}
 	switch d := n.diagnose(); d.UnavailableCause {
 	case lifecycle.Fenced:
-		w.rejoin(w.o.Mutation.loser(n), false)
+		w.moveDataAndRejoin(w.o.PlantedBug.serverToDiscard(n), false)
 	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
 		return w.startOthers() || n.resolveRefusal()
 	case lifecycle.StaleConfig:
@@ -66,24 +66,24 @@ func (n *node) followRemedy() bool {
 		w.stop(n)
 		w.configure(n)
 		n.boot()
-	case lifecycle.StandaloneDiffers:
+	case lifecycle.StandaloneDataDiffers:
 		for _, o := range w.nodes[:w.plan.Servers] {
 			if o != n {
-				w.rejoin(o, true)
+				w.moveDataAndRejoin(o, true)
 			}
 		}
 	case lifecycle.Removed:
 		if n.managed {
-			w.rejoin(n, false)
+			w.moveDataAndRejoin(n, false)
 		} else {
 			w.stop(n)
 			n.discarded = true
 		}
-	case lifecycle.StandaloneRejected:
-		w.rejoin(n, false)
-	case lifecycle.LogsDiverged, lifecycle.TreesDiffer:
+	case lifecycle.StandaloneDataRejected:
+		w.moveDataAndRejoin(n, false)
+	case lifecycle.LogsDiverged, lifecycle.DigestMismatch:
 		if !w.startOthers() {
-			w.rejoin(n, true)
+			w.moveDataAndRejoin(n, true)
 		}
 	default:
 		// Whatever the cause of the unavailability, the server may also report a split brain.
@@ -104,13 +104,13 @@ func (n *node) followBootstrapRemedy() bool {
 	case bootstrap.Leaderless, bootstrap.PromisedPeersMissing:
 		return w.startOthers() || n.restartTrusted()
 	case bootstrap.HasStandaloneData, bootstrap.RestoreConflict:
-		w.rejoin(n, false)
+		w.moveDataAndRejoin(n, false)
 	case bootstrap.PeerHasData:
 		if !n.info.HasData {
 			return false
 		}
-		w.rejoin(n, false)
-	case bootstrap.WrongServerCount, bootstrap.SizeMismatch, bootstrap.OwnAddressUnknown:
+		w.moveDataAndRejoin(n, false)
+	case bootstrap.UnexpectedServerCount, bootstrap.EnsembleSizeMismatch, bootstrap.OwnAddressUnknown:
 		w.startOthers()
 		for _, o := range w.nodes {
 			if o.alive && o.bootstrapper != nil {
@@ -120,7 +120,7 @@ func (n *node) followBootstrapRemedy() bool {
 			}
 		}
 	case bootstrap.OnlyObserverHasData:
-		w.result.NeedsManualRemedy, w.finish = 1, done // the observer's data have to be exported, which the simulator cannot do
+		w.result.UnsimulatedRepairs, w.finish = 1, done // the observer's data have to be exported, which the simulator cannot do
 	default:
 		return false
 	}
@@ -187,12 +187,12 @@ func (n *node) restartIfLost(address string) bool {
 // which the simulator does not model.
 func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 	mayHaveData := func(id wire.ServerID) bool {
-		return n.machine.Notification(id) == nil || n.machine.Notification(id).LastZxid != 0
+		return n.machine.LastNotification(id) == nil || n.machine.LastNotification(id).LastZxid != 0
 	}
 	if d.UnavailableCause != lifecycle.Electing || n.LocalState().LastZxid == 0 || slices.ContainsFunc(n.servers().AllVoters(), mayHaveData) {
 		return false
 	}
-	n.w.result.NeedsManualRemedy, n.w.finish = 1, done
+	n.w.result.UnsimulatedRepairs, n.w.finish = 1, done
 	return true
 }
 
@@ -201,7 +201,7 @@ func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 func (n *node) needsExport() bool {
 	for _, o := range n.w.nodes {
 		if o != n && o.member() && slices.Equal(o.servers().Voters, []wire.ServerID{n.id}) {
-			n.w.result.NeedsManualRemedy, n.w.finish = 1, done
+			n.w.result.UnsimulatedRepairs, n.w.finish = 1, done
 			return true
 		}
 	}
@@ -215,7 +215,7 @@ func (w *world) startOver() bool {
 	}
 	for _, n := range w.nodes {
 		if n.alive {
-			w.rejoin(n, false)
+			w.moveDataAndRejoin(n, false)
 		}
 	}
 	return true
@@ -230,7 +230,7 @@ func (n *node) resolveRefusal() bool {
 	case clone >= 0:
 		w.stop(w.nodes[clone])
 	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.member():
-		w.rejoin(n, false)
+		w.moveDataAndRejoin(n, false)
 	case n.refusedAsDuplicate(): // for a duplicate server id, the advice is to empty the data directories
 		w.stop(n)
 		n.disk.wipe()
@@ -288,8 +288,8 @@ func (n *node) restartTrusted() bool {
 	return true
 }
 
-// rejoin moves a server's data to a safe place, and starts it with the ensemble's configuration. A clone stays stopped.
-func (w *world) rejoin(n *node, trusted bool) {
+// moveDataAndRejoin moves a server's data to a safe place, and starts it with the ensemble's configuration. A clone stays stopped.
+func (w *world) moveDataAndRejoin(n *node, trusted bool) {
 	w.stop(n)
 	w.setAside = append(w.setAside, *n.disk)
 	if n.disk.wipe(); !n.isClone {

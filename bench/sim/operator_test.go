@@ -7,12 +7,12 @@ import (
 )
 
 // operate simulates an operator's plan. If plan is nil, the seed chooses a random one.
-func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
+func operate(t *testing.T, sum *Result, seed int, plan *OperatorPlan) {
 	t.Helper()
 	if only := number(t, "TROUPE_SIM_SEED", seed); only != seed {
 		return
 	}
-	o := Options{Seed: uint64(seed), Scenario: OperatorMistakes, Plan: plan}
+	o := Options{Seed: uint64(seed), Scenario: OperatorMistakes, OperatorPlan: plan}
 	if os.Getenv("TROUPE_SIM_TRACE") != "" {
 		o.Trace = func(line string) { fmt.Println(line) }
 	}
@@ -24,10 +24,10 @@ func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 }
 
 // mistakes returns every kind of operator mistake on each of the given servers, with and without a partition.
-func mistakes(servers ...int) (all []Mistake) {
-	for kind := range NumMistakeKinds {
+func mistakes(servers ...int) (all []OperatorError) {
+	for kind := range NumOperatorErrorKinds {
 		for _, s := range servers {
-			all = append(all, Mistake{kind, s, false}, Mistake{kind, s, true})
+			all = append(all, OperatorError{kind, s, false}, OperatorError{kind, s, true})
 		}
 	}
 	return all
@@ -39,25 +39,25 @@ func TestOperator_EnsembleSurvivesEverySingleOperatorError(t *testing.T) {
 	for setup := range FromStandalone {
 		for _, m := range mistakes(0, 1, 2) {
 			seed++
-			operate(t, &sum, seed, &Plan{setup, 3, []Mistake{m}})
+			operate(t, &sum, seed, &OperatorPlan{setup, 3, []OperatorError{m}})
 		}
 	}
-	if t.Logf("%d runs: %+v", seed, sum); sum.FencedServers == 0 || sum.Remedies == 0 || sum.Unused == 0 {
-		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.FencedServers, sum.Remedies, sum.Unused)
+	if t.Logf("%d runs: %+v", seed, sum); sum.FencedServers == 0 || sum.OperatorRepairs == 0 || sum.DiscardedStandaloneDirs == 0 {
+		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.FencedServers, sum.OperatorRepairs, sum.DiscardedStandaloneDirs)
 	}
 }
 
 // distinct reports whether an operator mistake is worth testing in a setup, because no other mistake has the same
 // effect there.
-func distinct(setup Setup, m Mistake) bool {
+func distinct(setup InitialDeployment, m OperatorError) bool {
 	switch m.Kind {
 	case ScaleUp: // ScaleUp ignores m.Server, so one server index is enough
 		return setup != Static && m.Server == 0
-	case StaleDNS, SetSizeToOne, ScaleDown:
+	case StaleDNS, SetEnsembleSizeToOne, ScaleDown:
 		// In a static ensemble, these mistakes have no effect, or the same as MoveServer or ScaleDownAbrupt.
 		return setup != Static
 	case MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
-		return m.Partitioned || m.Server == 0
+		return m.PartitionedAfterwards || m.Server == 0
 	}
 	return true
 }
@@ -77,7 +77,7 @@ func TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors(t *testing.T) {
 				for _, second := range all {
 					if seed++; seed%every == offset%every && distinct(setup, first) && distinct(setup, second) {
 						runs++
-						operate(t, &sum, seed, &Plan{setup, 3, []Mistake{first, second}})
+						operate(t, &sum, seed, &OperatorPlan{setup, 3, []OperatorError{first, second}})
 					}
 				}
 			}
@@ -98,35 +98,35 @@ func TestOperator_EnsembleSurvivesRandomOperatorErrors(t *testing.T) {
 func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 	for name, c := range map[string]struct {
 		seed int
-		plan *Plan
+		plan *OperatorPlan
 	}{
 		"members disagree on the seeds":                    {215, nil},
 		"a trusted server has a moved member's address":    {38, nil},
 		"the same after a restore":                         {118, nil},
 		"a leftover of the former ensemble has a known id": {257, nil},
-		"the first server returns at a new address":        {10381, &Plan{GrownFromOne, 3, []Mistake{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
-		"a snapshot of a member that was replaced":         {9253, &Plan{GrownFromOne, 3, []Mistake{{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
+		"the first server returns at a new address":        {10381, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
+		"a snapshot of a member that was replaced":         {9253, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
 		"a clone has called and was stopped":               {256, nil},
 		"the serving member is not in DNS":                 {467, nil},
 		"an empty snapshot of a replaced member":           {508, nil},
 		"the later configuration is lost":                  {686, nil},
 		"restored servers have disjoint addresses":         {724, nil},
 		"only observers have data":                         {744, nil},
-		"two servers swap addresses during a restore":      {13447, &Plan{GrownFromOne, 3, []Mistake{{RestoreAllServers, 0, true}, {SwapAddresses, 2, false}}}},
-		"the only voter of a restore is rolled back":       {13605, &Plan{GrownFromOne, 3, []Mistake{{RestoreOnEmptyDisks, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
-		"the only voter of a restore is replaced":          {13618, &Plan{GrownFromOne, 3, []Mistake{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
-		"live data meet their backup at the same zxid":     {8569, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
-		"the same, after running standalone":               {8653, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
-		"a standalone server copies a backup":              {3828, &Plan{Static, 3, []Mistake{{RestoreOneServer, 0, false}, {RunStandalone, 2, true}}}},
-		"a late restored server meets a trimmed log":       {4582, &Plan{Static, 3, []Mistake{{RestoreOnEmptyDisks, 2, true}, {SetSelfAsOnlySeed, 0, true}}}},
-		"a former sole voter is restored alone":            {9849, &Plan{GrownFromOne, 3, []Mistake{{RestoreAnyVolumeSnapshot, 0, false}, {RestoreOneServer, 0, false}}}},
-		"a server is restored while it leaves":             {6998, &Plan{SelfManaged, 3, []Mistake{{ScaleDown, 2, false}, {RestoreAllServers, 0, true}}}},
+		"two servers swap addresses during a restore":      {13447, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAllServers, 0, true}, {SwapAddresses, 2, false}}}},
+		"the only voter of a restore is rolled back":       {13605, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
+		"the only voter of a restore is replaced":          {13618, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
+		"live data meet their backup at the same zxid":     {8569, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
+		"the same, after running standalone":               {8653, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
+		"a standalone server copies a backup":              {3828, &OperatorPlan{Static, 3, []OperatorError{{RestoreOneServer, 0, false}, {RunStandalone, 2, true}}}},
+		"a late restored server meets a trimmed log":       {4582, &OperatorPlan{Static, 3, []OperatorError{{RestoreOnEmptyDisks, 2, true}, {SetSelfAsOnlySeed, 0, true}}}},
+		"a former sole voter is restored alone":            {9849, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, false}, {RestoreOneServer, 0, false}}}},
+		"a server is restored while it leaves":             {6998, &OperatorPlan{SelfManaged, 3, []OperatorError{{ScaleDown, 2, false}, {RestoreAllServers, 0, true}}}},
 		"the lost sole voter had another address":          {120, nil},
-		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
-		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
-		"all servers return at new addresses":              {10389, &Plan{GrownFromOne, 3, []Mistake{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
-		"a rolled-back leader assigns an id again":         {9872, &Plan{GrownFromOne, 3, []Mistake{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
-		"a third server relates two ensembles of one":      {11083, &Plan{GrownFromOne, 3, []Mistake{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
+		"a server moves during a restore":                  {8751, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
+		"a majority loses its disks and moves":             {1, &OperatorPlan{SelfManaged, 3, []OperatorError{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
+		"all servers return at new addresses":              {10389, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
+		"a rolled-back leader assigns an id again":         {9872, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
+		"a third server relates two ensembles of one":      {11083, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
 		t.Run(name, func(t *testing.T) { operate(t, new(Result), c.seed, c.plan) })
 	}
@@ -136,8 +136,8 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 // odd seeds no write follows the backup, so the trusted server may copy live data that end at the backup's zxid.
 func TestOperator_BackupIsNotMistakenForLiveData(t *testing.T) {
 	for seed := 1; seed < 40; seed += 2 {
-		for _, setup := range []Setup{Static, SelfManaged} {
-			operate(t, new(Result), seed, &Plan{setup, 3, []Mistake{{RestoreOneServer, seed % 3, false}, {WipeDisk, (seed + 1) % 3, false}}})
+		for _, setup := range []InitialDeployment{Static, SelfManaged} {
+			operate(t, new(Result), seed, &OperatorPlan{setup, 3, []OperatorError{{RestoreOneServer, seed % 3, false}, {WipeDisk, (seed + 1) % 3, false}}})
 		}
 	}
 }
@@ -145,9 +145,9 @@ func TestOperator_BackupIsNotMistakenForLiveData(t *testing.T) {
 func TestOperator_StandaloneTreesAreNotMerged(t *testing.T) {
 	var sum Result
 	for seed := range 6 {
-		operate(t, &sum, seed, &Plan{Setup: FromStandalone, Servers: 3 + seed%2*2})
+		operate(t, &sum, seed, &OperatorPlan{Deployment: FromStandalone, Servers: 3 + seed%2*2})
 	}
-	if sum.Remedies == 0 || sum.SnapshotTransfers == 0 {
-		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced", sum.Remedies, sum.SnapshotTransfers)
+	if sum.OperatorRepairs == 0 || sum.SnapshotTransfers == 0 {
+		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced", sum.OperatorRepairs, sum.SnapshotTransfers)
 	}
 }

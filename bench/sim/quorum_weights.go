@@ -8,9 +8,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// planFiles restarts each server at a random time with the same new configuration file. During the rollout, a quorum of
+// planConfigRollout restarts each server at a random time with the same new configuration file. During the rollout, a quorum of
 // the old file may be disjoint from a quorum of the new one.
-func (w *world) planFiles() {
+func (w *world) planConfigRollout() {
 	if w.oneIn(2) {
 		w.current.Groups = w.groups(w.current)
 	}
@@ -57,12 +57,12 @@ func (w *world) quorumsIntersect(a, b *node) bool {
 	if a.hasNoPeerLinks() || b.hasNoPeerLinks() {
 		return false
 	}
-	return w.o.Scenario != ChangedQuorumWeights || w.o.Mutation == LinkDespiteDisjointQuorums || handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil
+	return w.o.Scenario != ChangedQuorumWeights || w.o.PlantedBug == LinkDespiteDisjointQuorums || handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil
 }
 
 // quorumHello returns the part of the server's Hello that describes its quorum rule.
 func (n *node) quorumHello() peermsg.Hello {
-	h := peermsg.Hello{Server: n.id, Groups: n.quorumRule.Groups.String(n.quorumRule.Voters)}
+	h := peermsg.Hello{Server: n.id, QuorumGroups: n.quorumRule.Groups.String(n.quorumRule.Voters)}
 	for _, id := range n.quorumRule.Voters {
 		h.Members = append(h.Members, peermsg.Member{ID: id, Voter: true})
 	}
@@ -75,19 +75,19 @@ func (n *node) readRules() {
 		n.quorumRule = aloneIn(n.id)
 		return
 	}
-	if list, _ := n.treeMembership(); n.w.operating != nil && (list != "" || n.bootstrapper != nil) { // the membership is dynamic, so the former rules of the configuration file do not apply
+	if list, _ := n.treeMembership(); n.w.operatorState != nil && (list != "" || n.bootstrapper != nil) { // the membership is dynamic, so the former rules of the configuration file do not apply
 		n.quorumRule = n.file
 		return
 	}
 	var err error
-	if n.quorumRule, n.disk.rules, err = n.file.CountBy(n.w.o.Mutation.former(n.disk.rules)); err != nil {
-		n.w.fail(Soundness, "%v: cannot parse the stored quorum rules: %v", n, err)
+	if n.quorumRule, n.disk.rules, err = n.file.WithPersistedRules(n.w.o.PlantedBug.alterFormerRules(n.disk.rules)); err != nil {
+		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
 }
 
 // dropFormerRules drops the former quorum rules, once the server serves.
 func (n *node) dropFormerRules() {
-	if n.quorumRule = n.quorumRule.WithoutFormer(); n.w.o.Scenario != ChangedQuorumWeights && n.w.o.Scenario != MemberWithStandaloneConfig && (n.w.operating == nil || n.standalone) {
+	if n.quorumRule = n.quorumRule.WithoutFormerConfigs(); n.w.o.Scenario != ChangedQuorumWeights && n.w.o.Scenario != MemberWithStandaloneConfig && (n.w.operatorState == nil || n.standalone) {
 		return
 	}
 	d, rule := n.disk, n.quorumRule.QuorumRuleText()

@@ -31,7 +31,7 @@ func (n *node) tickReader() {
 		if at := n.position(); at.NeedSnapshot || at.LostLog {
 			n.w.fail(Durability, "%v serves reads, although its data may be incomplete or wrong: %+v", n, at.LogPosition())
 		}
-		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.Mutation.localSessions(n), n.tree.ClusterVersion(), tickEvery, n.now(), n.wall())
+		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.PlantedBug.localSessions(n), n.tree.ClusterVersion(), tickEvery, n.now(), n.wall())
 	}
 	if n.reader != nil {
 		for _, id := range n.reader.Tick(n.now()) {
@@ -48,7 +48,7 @@ func (n *node) StopReadOnlyRole() {
 	n.after(n.actorDelay(), func() {
 		if reader != nil && n.reader == reader {
 			n.reader = nil
-			n.drive(n.machine.ReaderStopped())
+			n.drive(n.machine.OnReadOnlyRoleStopped())
 		}
 	})
 }
@@ -57,7 +57,7 @@ func (n *node) StopReadOnlyRole() {
 func (n *node) EndReadOnlyMode() {
 	if n.reader != nil {
 		n.reader = nil
-		n.drive(n.machine.ReaderStopped())
+		n.drive(n.machine.OnReadOnlyRoleStopped())
 	}
 	for _, c := range n.conns {
 		if c.readOnly {
@@ -82,7 +82,7 @@ func (c *conn) askReader(f connection.Effect) {
 			n.w.readers[at.Session] = !n.isLocal(at.Session)
 			n.w.result.ReadOnlySessions++
 		}
-		n.tellTree(a)
+		n.answerToTree(a)
 	case *sessions.Touch:
 		n.reader.Touch(f.Session, n.now())
 	case *sessions.Submit:

@@ -79,9 +79,9 @@ func (w *world) randomConfig() (c quorum.Config) {
 
 // randomGroups draws groups and weights, some of which are 0.
 func (w *world) randomGroups(voters []wire.ServerID) (g quorum.Groups) {
-	g.Of, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
+	g.GroupOf, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
 	for _, id := range voters {
-		g.Of[id] = int64(w.rnd.IntN(3))
+		g.GroupOf[id] = int64(w.rnd.IntN(3))
 		if w.oneIn(2) {
 			g.Weights[id] = int64(w.rnd.IntN(4))
 		}
@@ -98,14 +98,14 @@ func (n *node) validateReconfig(request schema.Record) {
 		}
 		req, err := wire.DecodeRequest(request.Op, request.Body)
 		if err != nil {
-			n.w.fail(Soundness, "%v", err)
+			n.w.fail(NoPanicOrDecodeError, "%v", err)
 			return
 		}
 		if n.managed {
 			n.step(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.step(zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: list(n.servers()), NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
+		n.step(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list(n.servers()), NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
 	})
 }
 
@@ -142,14 +142,14 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 func (w *world) pendingConfigs() []quorum.Config {
 	all := []quorum.Config{w.current}
 	for _, n := range w.nodes {
-		for _, e := range n.disk.image.entries[n.disk.image.behind(w.chain.last()):] {
+		for _, e := range n.disk.image.entries[n.disk.image.indexAfter(w.history.last()):] {
 			if e.record.Op != wire.OpChangeServers {
 				continue
 			}
-			lists, err := schema.DecodeChangeServers(e.record.Body)
+			lists, err := schema.DecodeMembershipChange(e.record.Body)
 			to, err1 := quorum.ParseConfig(lists.NewMembership)
 			if err != nil || err1 != nil {
-				w.fail(Soundness, "cannot decode a reconfiguration: %v, %v", err, err1)
+				w.fail(NoPanicOrDecodeError, "cannot decode a reconfiguration: %v, %v", err, err1)
 			}
 			all = append(all, to)
 		}

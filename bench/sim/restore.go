@@ -53,17 +53,17 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
 		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
-		d.state, d.log, d.accepted, d.current = w.backup, journal{low: at}, highest+1, at.Epoch()
+		d.state, d.log, d.accepted, d.current = w.backup, simLog{low: at}, highest+1, at.Epoch()
 		d.logIntact, d.imported, d.unverified, d.restore = true, true, true, peermsg.RestorePoint{ID: at.String()}
-		if w.o.Mutation != RestoreKeepsNoHistory {
+		if w.o.PlantedBug != RestoreKeepsNoHistory {
 			d.history = restore.History(at.Epoch())
 		}
 		if !empty && oldDisk.ensemble != "" {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
-		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.Mutation != RestoreDropsID {
-			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, SeenEnsemble: p.SeenEnsemble}
-		} else if w.o.Mutation == RestoreDropsID && n.managed {
+		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.PlantedBug != RestoreDropsID {
+			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, EnsembleExists: p.EnsembleExists}
+		} else if w.o.PlantedBug == RestoreDropsID && n.managed {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
 		w.setAside = append(w.setAside, *oldDisk)
@@ -86,13 +86,13 @@ func (n *node) onlyRestored() bool {
 // hasImportedID reports whether the server announces lifecycle.ImportedID as its cluster id.
 func (n *node) hasImportedID() bool {
 	d := n.disk
-	return d.isCopy || d.imported || n.onlyRestored() && strings.HasPrefix(d.ensemble, lifecycle.ImportedID)
+	return d.isCopy || d.imported || n.onlyRestored() && strings.HasPrefix(d.ensemble, lifecycle.ImportedClusterID)
 }
 
 // fromBackup reports whether the server's checkpoint descends from a restored backup. A restore is recognized by the
 // version that it leaves in /zookeeper/config.
 func (n *node) fromBackup() bool {
-	if n.w.operating == nil || n.w.backup == nil {
+	if n.w.operatorState == nil || n.w.backup == nil {
 		return false
 	}
 	z, _ := n.disk.state.tree.Lookup(znode.ConfigPath)

@@ -14,7 +14,7 @@ type Scenario int
 
 // The scenarios of the simulator.
 const (
-	Ordinary                   Scenario = iota
+	RandomFaults               Scenario = iota
 	FirstStart                          // at first, only as many servers start as a quorum needs
 	OneDiskWiped                        // one of three servers loses its disk
 	TwoDisksWiped                       // two of five servers lose their disks
@@ -22,7 +22,7 @@ const (
 	CorruptFollower                     // a follower's tree differs from the others'
 	CorruptLeader                       // the leader's tree differs from the others'
 	OneVoter                            // one voter and one observer
-	CrashPoints                         // servers crash right after every critical step, such as persisting an epoch
+	CrashAtEveryCrashPoint              // servers crash right after every critical step, such as persisting an epoch
 	LeaderPaused                        // the leader is paused repeatedly
 	ReconnectingClients                 // clients often move to other servers, and their earlier requests arrive late
 	Upgrading                           // a rolling upgrade, with some rollbacks
@@ -81,7 +81,7 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = 3, 0
 		w.params.think, w.params.registers, w.params.clients, w.params.writers = 10*time.Millisecond, 1, 8, 2
 		w.params.reads = 200 * time.Millisecond
-	case CrashPoints:
+	case CrashAtEveryCrashPoint:
 		*voters, *observers = 3, 0
 		w.params.crashOdds, w.params.windowBytes = 1, 250
 		w.params.think, w.params.pipelined = 10*time.Millisecond, 4
@@ -166,7 +166,7 @@ func (s Scenario) planAccident(w *world) {
 	case StaleDisk:
 		w.planStaleDisk()
 	case MemberWithStandaloneConfig:
-		w.planLoneConfig()
+		w.planStandaloneConfig()
 	case ApacheTakeover:
 		w.planTakeover()
 	case Upgrading:
@@ -176,7 +176,7 @@ func (s Scenario) planAccident(w *world) {
 	case SelfManagedScaling:
 		w.planScaling()
 	case ChangedQuorumWeights:
-		w.planFiles()
+		w.planConfigRollout()
 	case ReconnectingClients:
 		w.injectIntoLeader(fault{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite})
 	case CorruptFollower, CorruptLeader:
@@ -194,7 +194,7 @@ func (s Scenario) truncated(n *node) {
 // sent alters a message to another server, if the scenario requires that.
 func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg.PeerMessage {
 	p, ok := m.(*peermsg.Propose)
-	if w := n.w; s != LogGaps || !ok || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) || w.now > w.params.faultsUntil || w.oneIn(2) {
+	if w := n.w; s != LogGaps || !ok || len(p.Entries) < 2 || n.leader.IsServing(to, p.JoinAttemptID) || w.now > w.params.faultsUntil || w.oneIn(2) {
 		return m
 	}
 	q, at := *p, n.w.rnd.IntN(len(p.Entries)-1)
@@ -227,7 +227,7 @@ func (w *world) wipe(n *node) {
 
 // wipeAll wipes all disks. The checks are reset, since every acknowledged write is lost.
 func (w *world) wipeAll() {
-	w.chain = w.newChain(w.params.registers)
+	w.history = w.newGlobalHistory(w.params.registers)
 	for _, c := range w.clients {
 		c.conn, c.open = nil, nil
 	}

@@ -7,19 +7,19 @@ import (
 	"troupe/wire"
 )
 
-// heardOf records that the leader has restarted a session's timeout.
-func (n *node) heardOf(id wire.SessionID) { delete(n.silent, id) }
+// touchSession records that the leader has restarted a session's timeout.
+func (n *node) touchSession(id wire.SessionID) { delete(n.silent, id) }
 
 // checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader
 // may restart a session's timeout once.
 func (w *world) checkOverdue(n *node) {
-	if !n.sessions.HasBegun() || !n.leader.QuorumServes() {
+	if !n.sessions.IsInitialized() || !n.leader.QuorumIsServing() {
 		return
 	}
 	if n.silent == nil {
 		n.silent = make(map[wire.SessionID]int)
 	}
-	for id, l := range w.chain.sessions {
+	for id, l := range w.history.sessions {
 		if !l.alive || n.ended[id] {
 			continue
 		}

@@ -16,22 +16,22 @@ import (
 
 // lead starts the leader's session tracking, once all records of earlier leaders are applied.
 func (n *node) lead(e wire.Epoch) {
-	if n.sessions.HasBegun() {
+	if n.sessions.IsInitialized() {
 		n.sessions.EnterEpoch(e)
 		n.w.result.EpochRollovers++
 		return
 	}
 	here := n.responder.Sessions()
-	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions, AttachedSessions: n.w.o.Mutation.attached(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
+	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions, AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
 	n.ticked, n.silent = n.now(), nil
-	n.w.chain.restarted(n)
-	n.w.chain.reported(n, p.AttachedSessions)
-	n.follow(n.sessions.Begin(p, n.now(), nil))
+	n.w.history.restarted(n)
+	n.w.history.reported(n, p.AttachedSessions)
+	n.performSessionEffects(n.sessions.Initialize(p, n.now(), nil))
 	term := n.roleID
 	var again func()
 	again = func() {
 		if n.roleID == term {
-			n.probe()
+			n.startDigestCheck()
 			n.after(time.Second, again)
 		}
 	}
@@ -44,38 +44,38 @@ func inOrder(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	return all
 }
 
-// ask sends a request to the leader, which may be this server.
-func (n *node) ask(m peermsg.PeerMessage) {
+// sendToLeader sends a request to the leader, which may be this server.
+func (n *node) sendToLeader(m peermsg.PeerMessage) {
 	if n.leader != nil {
-		n.asked(n.id, m)
+		n.handleSessionRequest(n.id, m)
 	} else {
 		n.send(n.leaderID, m)
 	}
 }
 
-// asked handles a session request on the leader.
-func (n *node) asked(from wire.ServerID, m peermsg.PeerMessage) {
+// handleSessionRequest handles a session request on the leader.
+func (n *node) handleSessionRequest(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchSessions); ok {
 		for _, id := range t.Sessions {
-			n.heardOf(id)
+			n.touchSession(id)
 		}
 	}
 	n.schedule(forwarded{from, m})
 }
 
-// follow performs the effects that the session tracker (package sessions) has returned.
-func (n *node) follow(effects []sessions.Effect) {
+// performSessionEffects performs the effects that the session tracker (package sessions) has returned.
+func (n *node) performSessionEffects(effects []sessions.Effect) {
 	for _, f := range effects {
 		switch f := f.(type) {
 		case sessions.Propose:
 			n.order(f.Requests)
 		case sessions.VerifyLeader:
-			n.w.o.Mutation.confirm(n, f.PendingRequest)
+			n.w.o.PlantedBug.confirm(n, f.PendingRequest)
 		case sessions.Send:
 			if a, ok := f.Message.(*peermsg.OpenSessionReply); ok {
 				n.w.checkAdmitted(n, a)
 				n.w.checkResumed(n, a)
-				n.heardOf(a.Session)
+				n.touchSession(a.Session)
 			}
 			if f.To == n.id {
 				n.answered(f.Message)
@@ -88,12 +88,12 @@ func (n *node) follow(effects []sessions.Effect) {
 
 // answered handles the leader's reply to a session request of this server.
 func (n *node) answered(m peermsg.PeerMessage) {
-	n.tellTree(n.clients.Received(m))
+	n.answerToTree(n.clients.Received(m))
 }
 
-// tellTree passes the leader's answer to a session request on to the tree's request processor.
-func (n *node) tellTree(answer sessions.Answer) {
-	n.w.o.Mutation.reached(n, answer)
+// answerToTree passes the leader's answer to a session request on to the tree's request processor.
+func (n *node) answerToTree(answer sessions.Answer) {
+	n.w.o.PlantedBug.onSessionAnswer(n, answer)
 	n.handle(responder.MessageFor(answer))
 }
 
@@ -108,7 +108,7 @@ func (n *node) handle(m any) {
 func (n *node) deliver() {
 	n.responder.Flush(func(to watch.ConnID, m any) {
 		if c := n.conn(to); c != nil {
-			n.w.o.Mutation.delivered(c, m)
+			n.w.o.PlantedBug.alterDelivery(c, m)
 			c.fromResponder(m)
 		}
 	})
@@ -129,7 +129,7 @@ func (n *node) order(requests []schema.Record) {
 			n.ended[requests[i].Session] = true
 		}
 	}
-	n.step(zab.Submit{Requests: n.w.o.Mutation.submitted(requests), NowMillis: n.wall()})
+	n.step(zab.Submit{Requests: n.w.o.PlantedBug.alterWrites(requests), NowMillis: n.wall()})
 }
 
 // tickSessions expires sessions on the leader, or sends the leader this server's heartbeats.
@@ -138,16 +138,16 @@ func (n *node) tickSessions() {
 	n.tickReader()
 	if n.leader != nil {
 		n.w.checkOverdue(n)
-		over := n.w.o.Mutation.expired(n)
+		over := n.w.o.PlantedBug.expired(n)
 		for _, id := range over {
 			n.w.checkExpired(n, id)
 		}
 		if len(over) > 0 {
-			n.order(sessions.Close(over))
+			n.order(sessions.CloseSessionRecords(over))
 		}
 	}
 	if n.follower != nil && n.serving {
-		if m := n.clients.TakeTouched(); m != nil {
+		if m := n.clients.TakeTouchedSessions(); m != nil {
 			n.send(n.leaderID, m)
 		}
 	}
@@ -156,9 +156,9 @@ func (n *node) tickSessions() {
 func (n *node) touch(by *sessions.Clients, id wire.SessionID) {
 	switch {
 	case by.Touch(id, n.now()):
-	case n.leader != nil && n.sessions.HasBegun():
-		n.w.chain.heard(id, n)
-		n.heardOf(id)
+	case n.leader != nil && n.sessions.IsInitialized():
+		n.w.history.heard(id, n)
+		n.touchSession(id)
 		n.sessions.Touch(id, n.now())
 	case n.follower != nil:
 		by.Forwarder.Touch(id)
@@ -166,11 +166,11 @@ func (n *node) touch(by *sessions.Clients, id wire.SessionID) {
 }
 
 func (n *node) syncPoint(f zab.SyncPoint) {
-	t := f.Ticket.(*sessions.PendingRequest)
+	t := f.Token.(*sessions.PendingRequest)
 	effects := n.sessions.OnLeaderVerified(t, f.Zxid, n.now(), nil)
 	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
-		n.w.o.Mutation.admitted(n, id, effects[0])
-		n.w.chain.granted(n, id, timeout)
+		n.w.o.PlantedBug.alterResumeReply(n, id, effects[0])
+		n.w.history.granted(n, id, timeout)
 	}
-	n.follow(effects)
+	n.performSessionEffects(effects)
 }

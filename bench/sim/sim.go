@@ -17,41 +17,41 @@ import (
 
 // Options configure one simulation run.
 type Options struct {
-	Seed     uint64
-	Scenario Scenario
-	Mutation Mutation
-	Plan     *Plan       // for the scenario OperatorMistakes; nil for a random plan
-	Import   *ImportPlan // if set, the servers start from imported data, and the operator makes no mistakes
-	// ScheduleWrites makes the leader pass writes through its fair scheduler, as it does under contention.
-	ScheduleWrites bool
+	Seed         uint64
+	Scenario     Scenario
+	PlantedBug   PlantedBug
+	OperatorPlan *OperatorPlan      // for the scenario OperatorMistakes; nil for a random plan
+	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
+	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
+	FairWriteScheduling bool
 	// Trace is called with each line of the trace; nil disables tracing.
-	Trace   func(line string)
-	Summary *Summary // receives the events that led to a failure; may be nil
+	Trace          func(line string)
+	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
 }
 
 // Result has the statistics of a run.
 type Result struct {
 	Servers, Observers                    int
-	Events, Faults, Leaderships           int
+	Events, Faults, ElectedLeaders        int
 	Commits, Replies                      int
 	SnapshotTransfers, EpochRollovers     int
 	ExpiredSessions, AbandonedConnections int
 	SimulatedTime                         time.Duration // how long the run lasted on the simulated clock
 	RecoveryTime                          time.Duration // from the end of all faults until all servers serve
-	Halted                                int           // 1 if the ensemble has halted on a digest mismatch
-	Queued                                int           // writes and syncs that the leader's fair scheduler queued
+	DigestMismatchHalts                   int           // 1 if the ensemble has halted on a digest mismatch
+	QueuedWrites                          int           // writes and syncs that the leader's fair scheduler queued
 	WatchEvents                           int           // watch events that clients got
 	Reconfigs                             int           // changes of the membership
-	KeeperWrites, EarlyKeeperWrites       int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
-	DetectedGaps                          int           // gaps in a leader's proposals that a follower detected
+	KeeperWrites, RejectedKeeperWrites    int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
+	DetectedLogGaps                       int           // gaps in a leader's proposals that a follower detected
 	LostDisks                             int           // disks that self-managed servers lost
-	Diverged                              int           // servers with committed records that their leader lacked
-	Repairs                               int           // damaged disks that were quarantined
+	DivergedServers                       int           // servers with committed records that their leader lacked
+	DiskRepairs                           int           // damaged disks that were quarantined
 	FencedServers                         int           // servers that have lost a split brain
-	Unused                                int           // standalone servers whose data were moved aside because no client had written
+	DiscardedStandaloneDirs               int           // standalone servers whose data were moved aside because no client had written
 	DiskWrites                            int           // synced disk operations, counted only with Options.Import
-	Remedies                              int           // repair steps that the simulated operator carried out
-	NeedsManualRemedy                     int           // 1 if the run ended at a repair step that the simulator does not model
+	OperatorRepairs                       int           // repair steps that the simulated operator carried out
+	UnsimulatedRepairs                    int           // 1 if the run ended at a repair step that the simulator does not model
 	ReadOnlySessions                      int           // sessions on read-only servers
 	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
 }
@@ -78,7 +78,7 @@ type world struct {
 	clients           []*client
 	conns             watch.ConnID // number of the last connection
 	configs           map[string]*parsedConfig
-	chain             chain
+	history           globalHistory
 	locals            locals
 	readers           map[wire.SessionID]bool // sessions on read-only servers: true if they end with read-only mode, false for local sessions
 	packer            *schema.Packer
@@ -89,13 +89,13 @@ type world struct {
 	written           time.Duration   // when the last record was committed
 	interruptedLeader *node           // the next leader whose synchronization is interrupted: see planPartialSync
 	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
-	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planFiles
+	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planConfigRollout
 	apache            *apacheEnsemble // the Apache ZooKeeper ensemble of a takeover; nil if there is none
 	scaling
-	*operating // state of the scenario OperatorMistakes; nil in other scenarios
-	finish     phase
-	failed     *Failure
-	result     Result
+	*operatorState // state of the scenario OperatorMistakes; nil in other scenarios
+	finish         phase
+	failed         *Failure
+	result         Result
 }
 
 // params are chosen at random once per run.
@@ -128,7 +128,7 @@ func Run(o Options) (r Result, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			w.summarize("panic: %v", p)
-			r, err = w.result, &Failure{w.now, []Check{Soundness}, fmt.Sprintf("panic: %v\n%s", p, debug.Stack())}
+			r, err = w.result, &Failure{w.now, []Invariant{NoPanicOrDecodeError}, fmt.Sprintf("panic: %v\n%s", p, debug.Stack())}
 		}
 	}()
 	w.build()
@@ -137,15 +137,15 @@ func Run(o Options) (r Result, err error) {
 		w.now = e.at
 		w.result.Events++
 		e.do()
-		if w.operating != nil && w.now > 4*deadline {
-			w.fail(RemediesWork, "the run has not ended by its deadline: %s", w.describeAll())
-		} else if w.now > deadline && w.operating == nil {
-			w.fail(Progress, "the run has not ended by its deadline: %s", w.describe())
+		if w.operatorState != nil && w.now > 4*deadline {
+			w.fail(RepairAdviceRestoresService, "the run has not ended by its deadline: %s", w.describeAll())
+		} else if w.now > deadline && w.operatorState == nil {
+			w.fail(Liveness, "the run has not ended by its deadline: %s", w.describe())
 		}
 	}
 	w.result.SimulatedTime = w.now
 	if w.failed == nil && w.finish != done {
-		w.fail(Progress, "the event queue is empty before the end of the run: %s", w.describe())
+		w.fail(Liveness, "the event queue is empty before the end of the run: %s", w.describe())
 	}
 	if w.failed != nil {
 		return w.result, w.failed
@@ -154,8 +154,8 @@ func Run(o Options) (r Result, err error) {
 }
 
 // fail records a violated check. The run ends after the current event.
-func (w *world) fail(c Check, format string, args ...any) {
-	if w.operating != nil && !slices.Contains(operatorChecks, c) {
+func (w *world) fail(c Invariant, format string, args ...any) {
+	if w.operatorState != nil && !slices.Contains(operatorChecks, c) {
 		return
 	}
 	what := fmt.Sprintf(format, args...)
@@ -164,8 +164,8 @@ func (w *world) fail(c Check, format string, args ...any) {
 		w.failed = &Failure{At: w.now, Message: what}
 		w.summarize("%s", what)
 	}
-	if !slices.Contains(w.failed.Checks, c) {
-		w.failed.Checks = append(w.failed.Checks, c)
+	if !slices.Contains(w.failed.Violated, c) {
+		w.failed.Violated = append(w.failed.Violated, c)
 	}
 }
 
@@ -281,11 +281,11 @@ func (w *world) build() {
 			w.pairs = append(w.pairs, &pair{w: w, n: [2]*node{a, b}})
 		}
 	}
-	w.chain, w.locals = w.newChain(w.params.registers), make(locals)
+	w.history, w.locals = w.newGlobalHistory(w.params.registers), make(locals)
 	for i := range w.params.clients {
 		w.clients = append(w.clients, newClient(w, i))
 	}
-	if w.operating != nil {
+	if w.operatorState != nil {
 		w.planOperating()
 		return
 	}

@@ -32,7 +32,7 @@ func number(t *testing.T, name string, otherwise int) int {
 func seeded(seed int) Options {
 	o := Options{Seed: uint64(seed), Scenario: Scenario(seed % int(2*NumDefaultScenarios))}
 	if o.Scenario >= NumDefaultScenarios {
-		o.Scenario = Ordinary
+		o.Scenario = RandomFaults
 	}
 	return o
 }
@@ -91,28 +91,28 @@ func runSeeds(t *testing.T, first, seeds int) {
 func (r *Result) add(o Result) {
 	r.Events += o.Events
 	r.Faults += o.Faults
-	r.Leaderships += o.Leaderships
+	r.ElectedLeaders += o.ElectedLeaders
 	r.Commits += o.Commits
 	r.Replies += o.Replies
 	r.SnapshotTransfers += o.SnapshotTransfers
 	r.EpochRollovers += o.EpochRollovers
 	r.ExpiredSessions += o.ExpiredSessions
 	r.AbandonedConnections += o.AbandonedConnections
-	r.Halted += o.Halted
-	r.Unused += o.Unused
+	r.DigestMismatchHalts += o.DigestMismatchHalts
+	r.DiscardedStandaloneDirs += o.DiscardedStandaloneDirs
 	r.WatchEvents += o.WatchEvents
 	r.Reconfigs += o.Reconfigs
 	r.LocalSessions += o.LocalSessions
 	r.UpgradedSessions += o.UpgradedSessions
 	r.ReadOnlySessions += o.ReadOnlySessions
 	r.KeeperWrites += o.KeeperWrites
-	r.EarlyKeeperWrites += o.EarlyKeeperWrites
-	r.DetectedGaps += o.DetectedGaps
+	r.RejectedKeeperWrites += o.RejectedKeeperWrites
+	r.DetectedLogGaps += o.DetectedLogGaps
 	r.LostDisks += o.LostDisks
 	r.FencedServers += o.FencedServers
-	r.Remedies += o.Remedies
-	r.NeedsManualRemedy += o.NeedsManualRemedy
-	r.Diverged += o.Diverged
+	r.OperatorRepairs += o.OperatorRepairs
+	r.UnsimulatedRepairs += o.UnsimulatedRepairs
+	r.DivergedServers += o.DivergedServers
 	r.SimulatedTime += o.SimulatedTime
 	r.RecoveryTime = max(r.RecoveryTime, o.RecoveryTime)
 }
@@ -120,7 +120,7 @@ func (r *Result) add(o Result) {
 // TestSim_SameSeedGivesSameRun checks that runs are deterministic, so that any failure can be replayed.
 func TestSim_SameSeedGivesSameRun(t *testing.T) {
 	seeds := 3
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		seeds = 6
 	}
 	for seed := range seeds {
@@ -171,7 +171,7 @@ func TestSim_DivergedServerRejoins(t *testing.T) {
 		}
 		sum.add(r)
 	}
-	if sum.Diverged == 0 {
+	if sum.DivergedServers == 0 {
 		t.Errorf("no server's log diverged: %+v", sum)
 	}
 }
@@ -228,14 +228,14 @@ func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 // TestSim_UpgradesKeepMixedVersionsConsistent: servers of two versions work together during a rolling upgrade.
 // ClickHouse Keeper requests arrive both before and after their cluster version is active.
 func TestSim_UpgradesKeepMixedVersionsConsistent(t *testing.T) {
-	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.EarlyKeeperWrites == 0 || sum.KeeperWrites == 0 {
+	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.RejectedKeeperWrites == 0 || sum.KeeperWrites == 0 {
 		t.Errorf("some kinds of events never occurred: %+v", sum)
 	}
 }
 
 // TestSim_RecordsWithGapsAreRefused: a server that gets records with a gap refuses them, and joins again.
 func TestSim_RecordsWithGapsAreRefused(t *testing.T) {
-	if sum := runScenario(t, LogGaps, "TROUPE_SIM_EMPTIED"); sum.DetectedGaps == 0 {
+	if sum := runScenario(t, LogGaps, "TROUPE_SIM_EMPTIED"); sum.DetectedLogGaps == 0 {
 		t.Errorf("no follower detected a gap: %+v", sum)
 	}
 }

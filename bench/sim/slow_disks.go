@@ -50,7 +50,7 @@ func (w *world) planSlowLeader() {
 		term := leader.roleID
 		w.at(slowLeaderUntil, func() {
 			if stayed := leader.leader != nil; all && leader.roleID != term || !all && stayed {
-				w.fail(Progress, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow", leader, all, stayed)
+				w.fail(Liveness, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow", leader, all, stayed)
 			}
 			for _, n := range w.nodes {
 				n.disk.latency, n.disk.slow = 0, 0
@@ -60,7 +60,7 @@ func (w *world) planSlowLeader() {
 }
 
 // noteDurable records that a server has synced an entry.
-func (c *chain) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.slot }
+func (c *globalHistory) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.slot }
 
 // checkAhead is called before a server applies a record that is not durable in its own log.
 func (w *world) checkAhead(n *node, r *schema.Record) {
@@ -71,7 +71,7 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 	}
 	has := make(map[wire.ServerID]bool)
 	for _, o := range w.nodes {
-		has[o.id] = has[o.id] || w.chain.synced[e.sum]&(1<<o.slot) != 0
+		has[o.id] = has[o.id] || w.history.synced[e.sum]&(1<<o.slot) != 0
 	}
 	counter := n // servers may have different configurations, and the leader's decides
 	for _, o := range w.nodes {
@@ -79,7 +79,7 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 			counter = o
 		}
 	}
-	if !counter.servers().WithoutFormer().Quorum().IsQuorum(has) {
+	if !counter.servers().WithoutFormerConfigs().Quorum().IsQuorum(has) {
 		w.fail(Durability, "%v applies %v, which neither it nor a quorum has synced: %v", n, r.Zxid, has)
 	}
 }
@@ -91,11 +91,11 @@ func (w *world) checkStored(d *disk) {
 	}
 }
 
-// heard lets a planted bug alter an event before a leader or follower handles it.
-func (m Mutation) heard(e zab.Event) zab.Event {
+// alterEvent lets a planted bug alter an event before a leader or follower handles it.
+func (m PlantedBug) alterEvent(e zab.Event) zab.Event {
 	if r, ok := e.(zab.Received); ok && m == ApplyBeforeNeededFsync {
 		if c, ok := r.Message.(*peermsg.Commit); ok {
-			r.Message = &peermsg.QuorumCommit{JoinID: c.JoinID, Zxid: c.Zxid}
+			r.Message = &peermsg.QuorumCommit{JoinAttemptID: c.JoinAttemptID, Zxid: c.Zxid}
 			return r
 		}
 	}
@@ -104,7 +104,7 @@ func (m Mutation) heard(e zab.Event) zab.Event {
 
 // flushesFirst reports whether a server flushes its WAL before an election. With the planted bug VoteBeforeWALFlush, a
 // server that has applied records that its WAL has not synced skips the flush.
-func (m Mutation) flushesFirst(n *node) bool {
+func (m PlantedBug) flushesFirst(n *node) bool {
 	last, _ := n.disk.log.last()
 	return m != VoteBeforeWALFlush || n.tree.AppliedZxid() <= last
 }

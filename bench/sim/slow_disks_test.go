@@ -10,7 +10,7 @@ import (
 // synced yet, and leadership moves only from a slow disk to a faster one.
 func TestSim_SlowDisksKeepEveryInvariant(t *testing.T) {
 	seeds := 10
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		seeds = 30
 	}
 	for _, s := range []Scenario{SlowDisks, SlowLeader} {

@@ -20,8 +20,8 @@ var systemZnodes = znode.New().Counts().Nodes
 
 // options returns the settings of the server's state machine.
 func (n *node) options() lifecycle.Options {
-	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.Mutation.compareLineage}
-	if n.w.o.Mutation == LeadFromStaleSnapshot {
+	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.PlantedBug.compareLineage}
+	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
 	if !n.standalone {
@@ -45,7 +45,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	if k := len(d.log.entries); k > 0 && d.log.low == 0 && n.w.o.Scenario == OperatorMistakes {
 		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
 	}
-	return n.w.o.Mutation.facts(f)
+	return n.w.o.PlantedBug.alterLocalState(f)
 }
 
 // addresses returns the addresses at which the server dials the members. In a static configuration, server i is at
@@ -66,7 +66,7 @@ func (n *node) addresses() map[wire.ServerID]string {
 	return all
 }
 
-func (n *node) lineage() peermsg.Lineage { return n.machine.Status().Lineage(n.LocalState()) }
+func (n *node) lineage() peermsg.SplitBrainInfo { return n.machine.Status().Lineage(n.LocalState()) }
 
 // member reports whether the server is running as a member of an ensemble, and so has a quorum port.
 func (n *node) member() bool { return n.alive && n.started && !n.standalone }
@@ -74,7 +74,7 @@ func (n *node) member() bool { return n.alive && n.started && !n.standalone }
 // Probe implements lifecycle.Host. It draws no random numbers, so that probes do not change the rest of a run.
 func (n *node) Probe(address string) {
 	w, own := n.w, n.lineage()
-	end := func(after time.Duration, answer *peermsg.Lineage) {
+	end := func(after time.Duration, answer *peermsg.SplitBrainInfo) {
 		n.after(after, func() { n.drive(n.machine.OnProbeResult(n.LocalState(), address, answer)) })
 	}
 	n.after(w.params.lag, func() {
@@ -98,24 +98,24 @@ func (n *node) Probe(address string) {
 
 // Discover implements lifecycle.Host.
 func (n *node) Discover() {
-	n.after(n.w.params.lag, func() { n.drive(n.machine.Discovered(n.LocalState(), n.discoveryAddresses())) })
+	n.after(n.w.params.lag, func() { n.drive(n.machine.OnSeedsResolved(n.LocalState(), n.discoveryAddresses())) })
 }
 
-// shakeHands simulates the handshake of two servers, in which they compare the origin of their data. It reports whether
+// handshakeSucceeds simulates the handshake of two servers, in which they compare the origin of their data. It reports whether
 // both accept the link.
-func shakeHands(a, b *node) bool {
+func handshakeSucceeds(a, b *node) bool {
 	if !a.member() || !b.member() {
 		return true
 	}
 	ofA, ofB := a.lineage(), b.lineage()
 	a.drive(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
 	b.drive(b.machine.OnPeerLineage(b.LocalState(), ofA, false))
-	if a.w.operating != nil && (a.refuses(b) || b.refuses(a)) {
+	if a.w.operatorState != nil && (a.refuses(b) || b.refuses(a)) {
 		a.refusedBy, b.refusedBy = b, a
 		return false
 	}
-	judge := a.w.o.Mutation.compareLineage
-	return !judge(ofA, ofB).RefusesLink() && !judge(ofB, ofA).RefusesLink()
+	judge := a.w.o.PlantedBug.compareLineage
+	return !judge(ofA, ofB).ForbidsConnection() && !judge(ofB, ofA).ForbidsConnection()
 }
 
 // hello returns the part of the server's Hello that describes its data.
@@ -132,8 +132,8 @@ func (n *node) hello() peermsg.Hello {
 
 // refuses reports whether a server rejects another one for its cluster id or its data.
 func (n *node) refuses(o *node) bool {
-	own := handshake.LocalState{Hello: n.hello(), RetiredClusters: n.disk.replaced, MayInclude: func(last wire.Zxid) bool {
-		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.ends(), last)
+	own := handshake.LocalState{Hello: n.hello(), ReplacedClusterIDs: n.disk.replaced, MayIncludeStandaloneLog: func(last wire.Zxid) bool {
+		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.epochEnds(), last)
 	}}
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
 	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people

@@ -53,20 +53,20 @@ func (d *disk) copied() disk {
 // resetChecksTo rolls the checker's committed history back to the records that a or b has. All later records count as
 // lost.
 func (w *world) resetChecksTo(a, b *node) {
-	links, trees, kept := w.chain.links, w.chain.trees, 0
-	primaries, broadcast := w.chain.primaries, w.chain.broadcast
+	links, trees, kept := w.history.links, w.history.trees, 0
+	primaries, broadcast := w.history.primaries, w.history.broadcast
 	for i, l := range links {
 		if has(a, l) || has(b, l) {
 			kept = i + 1
 		}
 	}
-	w.chain = w.newChain(w.params.registers)
+	w.history = w.newGlobalHistory(w.params.registers)
 	for _, l := range w.locals {
 		l.cxid = 0 // reset the order check: a rolled-back write that is still in some log may be committed again
 	}
-	w.chain.links, w.chain.trees = links[:kept:kept], trees[:kept:kept]
-	w.chain.primaries, w.chain.broadcast = primaries, broadcast
-	w.chain.endAllPrimaries()
+	w.history.links, w.history.trees = links[:kept:kept], trees[:kept:kept]
+	w.history.primaries, w.history.broadcast = primaries, broadcast
+	w.history.endAllPrimaries()
 	for _, c := range w.clients {
 		c.conn, c.open = nil, nil
 	}
@@ -81,7 +81,7 @@ func has(n *node, l link) bool {
 // checkDiverged is called when a leader tells a server that its log has diverged, which must not happen unless a disk
 // was rolled back.
 func (w *world) checkDiverged(n *node, f zab.LogDiverged) {
-	w.result.Diverged++
+	w.result.DivergedServers++
 	if !n.diverged {
 		w.fail(Durability, "%v has committed %v, which its leader lacks", n, f.LearnerZxid)
 	}

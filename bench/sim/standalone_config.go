@@ -9,9 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// planLoneConfig restarts a member with a configuration file that lists no other server, as an empty template variable
+// planStandaloneConfig restarts a member with a configuration file that lists no other server, as an empty template variable
 // would cause. The member must not serve, because the others continue without it. Later the operator restores the file.
-func (w *world) planLoneConfig() {
+func (w *world) planStandaloneConfig() {
 	n, at := pick(w, w.nodes), w.randBetween(w.params.faultsFrom, w.params.faultsUntil)
 	back := at + w.randUpTo(3*time.Second)
 	w.healed = max(w.healed, back)
@@ -31,27 +31,27 @@ func (w *world) startWith(n *node, list quorum.Config) {
 	n.boot()
 }
 
-// hasLoneConfig reports whether the server's file lists no other server.
-func (n *node) hasLoneConfig() bool {
+// hasStandaloneConfig reports whether the server's file lists no other server.
+func (n *node) hasStandaloneConfig() bool {
 	return n.w.o.Scenario == MemberWithStandaloneConfig && len(n.file.AllServers()) == 1
 }
 
 // refusesStandalone reports whether the server refuses to start standalone, because its data belong to an ensemble.
 func (n *node) refusesStandalone() bool {
-	if !n.standalone && !n.hasLoneConfig() || n.w.o.Mutation == MemberRunsStandalone {
+	if !n.standalone && !n.hasStandaloneConfig() || n.w.o.PlantedBug == MemberRunsStandalone {
 		return false
 	}
 	list, _ := n.disk.state.tree.Membership()
 	for _, e := range n.disk.log.entries {
 		if e.record.Op == wire.OpChangeServers {
-			change, _ := schema.DecodeChangeServers(e.record.Body) // cannot fail: the simulator's own leader encoded the record
+			change, _ := schema.DecodeMembershipChange(e.record.Body) // cannot fail: the simulator's own leader encoded the record
 			list = change.NewMembership
 		}
 	}
-	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), Rules: n.disk.rules}
+	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), QuorumRules: n.disk.rules}
 	ok, _, err := stored.MayRunStandalone(n.id)
 	if err != nil {
-		n.w.fail(Soundness, "%v: cannot parse the stored quorum rules: %v", n, err)
+		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
 	return !ok
 }
@@ -59,9 +59,9 @@ func (n *node) refusesStandalone() bool {
 // setAsideUnused empties the disk of a new member if no client wrote to it while it was standalone.
 func (n *node) setAsideUnused() {
 	d := n.disk
-	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, Rules: d.rules},
-		Accepted: d.accepted, Trimmed: d.log.low, LogIntact: d.logIntact, Imported: d.imported}
-	if n.w.operating == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.MayBeUnused() {
+	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, QuorumRules: d.rules},
+		AcceptedEpoch: d.accepted, TrimmedZxid: d.log.low, LogIntact: d.logIntact, Imported: d.imported}
+	if n.w.operatorState == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.IsCompleteStandaloneLog() {
 		return
 	}
 	for _, e := range d.log.entries {
@@ -69,6 +69,6 @@ func (n *node) setAsideUnused() {
 			return
 		}
 	}
-	n.w.result.Unused++
+	n.w.result.DiscardedStandaloneDirs++
 	d.wipe()
 }

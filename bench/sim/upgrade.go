@@ -70,7 +70,7 @@ func (w *world) upgradeAll() bool {
 // version than the binary supports. The operator then reinstalls the newer binary.
 func (d *disk) refuses(program uint8) bool {
 	newest := d.state.tree.ClusterVersion()
-	for _, e := range d.log.entries[d.log.behind(d.state.zxid):] {
+	for _, e := range d.log.entries[d.log.indexAfter(d.state.zxid):] {
 		newest = max(newest, e.record.ClusterVersion)
 	}
 	return newest > program
@@ -78,7 +78,7 @@ func (d *disk) refuses(program uint8) bool {
 
 // asSeenByBinary returns a record as this server's binary interprets it.
 func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
-	if r.ClusterVersion <= n.maxVersion && n.maxVersion < schema.ClusterVersionKeeper && ofKeeper(r) { // the binary cannot decode the request
+	if r.ClusterVersion <= n.maxVersion && n.maxVersion < schema.ClusterVersionKeeperOps && ofKeeper(r) { // the binary cannot decode the request
 		refused := *r
 		refused.Op, refused.Body, refused.Request = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes(), nil
 		return &refused
@@ -86,8 +86,8 @@ func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
 	if r.ClusterVersion <= n.maxVersion {
 		return r
 	}
-	if n.w.o.Mutation != RaiseClusterVersionEarly { // under this planted bug, leave the detection to the comparison of trees
-		n.w.fail(ClusterVersions, "%v applies %v of cluster version %d, but supports only up to version %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
+	if n.w.o.PlantedBug != RaiseClusterVersionEarly { // under this planted bug, leave the detection to the comparison of trees
+		n.w.fail(MixedVersionCompatibility, "%v applies %v of cluster version %d, but supports only up to version %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
 	}
 	seen := *r
 	seen.ClusterVersion = n.maxVersion
@@ -108,7 +108,7 @@ func (w *world) checkVersion() {
 	}
 	for _, n := range w.nodes {
 		if n.tree.ClusterVersion() != want {
-			w.fail(ClusterVersions, "%v has records of cluster version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
+			w.fail(MixedVersionCompatibility, "%v has records of cluster version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
 		}
 	}
 }

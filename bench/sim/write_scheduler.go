@@ -25,8 +25,8 @@ type forwarded struct {
 // Writes get random costs and client identities, because the real costs of the simulated load would never make the
 // scheduler queue anything.
 func (n *node) schedule(r forwarded) {
-	if !n.w.o.ScheduleWrites {
-		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))
+	if !n.w.o.FairWriteScheduling {
+		n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil))
 		return
 	}
 	if n.scheduler == nil || n.scheduler.term != n.roleID {
@@ -44,17 +44,17 @@ func (n *node) schedule(r forwarded) {
 	if admitted {
 		n.proceed(s, r)
 	} else {
-		n.w.result.Queued++
+		n.w.result.QueuedWrites++
 	}
 	n.proceedQueued(s)
 }
 
 func (n *node) proceed(s *scheduledWrites, r forwarded) {
 	before := n.leader.LastProposed()
-	if n.follow(n.sessions.Received(r.from, r.message, n.now(), nil)); n.roleID == s.term && n.leader.LastProposed() != before {
-		s.Proposed(n.leader.LastProposed())
+	if n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil)); n.roleID == s.term && n.leader.LastProposed() != before {
+		s.OnProposed(n.leader.LastProposed())
 	} else {
-		s.Proposed(0)
+		s.OnProposed(0)
 	}
 }
 
@@ -68,13 +68,13 @@ func (n *node) proceedQueued(s *scheduledWrites) {
 		}
 		n.proceed(s, r)
 	}
-	if s.polling || !s.Tracking() {
+	if s.polling || !s.HasWritesInFlight() {
 		return
 	}
 	s.polling = true
 	n.after(maxActorDelay+n.actorDelay(), func() {
 		if s.polling = false; n.roleID == s.term {
-			s.Applied(n.tree.AppliedZxid(), n.now())
+			s.OnApplied(n.tree.AppliedZxid(), n.now())
 			n.proceedQueued(s)
 		}
 	})

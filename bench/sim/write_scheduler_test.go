@@ -8,11 +8,11 @@ func TestSim_FairlyScheduledWritesKeepAllGuarantees(t *testing.T) {
 	t.Parallel()
 	queued := 0
 	for seed := range number(t, "TROUPE_SIM_SEEDS", 8) {
-		r, err := Run(Options{Seed: uint64(seed), ScheduleWrites: true})
+		r, err := Run(Options{Seed: uint64(seed), FairWriteScheduling: true})
 		if err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
-		queued += r.Queued
+		queued += r.QueuedWrites
 	}
 	if t.Logf("%d requests were queued", queued); queued == 0 {
 		t.Error("no request was queued, want some")

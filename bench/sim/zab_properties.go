@@ -28,13 +28,13 @@ type link struct {
 }
 
 // order compares two primaries by age. On a standalone server, all primaries have the same epoch.
-func (c *chain) order(p, q int) int {
+func (c *globalHistory) order(p, q int) int {
 	return cmp.Or(cmp.Compare(c.primaries[p].epoch, c.primaries[q].epoch), cmp.Compare(p, q))
 }
 
 // checkBroadcast is called when a leader appends a record to its log, before it sends it to anybody.
 func (w *world) checkBroadcast(n *node, e *entry) {
-	c, name, k := &w.chain, n.termName(), 0
+	c, name, k := &w.history, n.termName(), 0
 	for k = len(c.primaries) - 1; k >= 0 && c.primaries[k].name != name; k-- {
 	}
 	if k < 0 {
@@ -54,7 +54,7 @@ func (w *world) checkBroadcast(n *node, e *entry) {
 // checkDelivered checks Zab's properties when a server delivers a record. They can be violated only then, or when a
 // leader broadcasts its first record. Up to n.index, the server has delivered the same records as all others.
 func (w *world) checkDelivered(n *node, l link) {
-	c, last := &w.chain, n.delivered
+	c, last := &w.history, n.delivered
 	from, known := c.broadcast[l.record]
 	if !known {
 		w.fail(Integrity, "%v delivers %v, which no leader has broadcast", n, l.zxid)
@@ -82,7 +82,7 @@ func (w *world) checkDelivered(n *node, l link) {
 // checkOrder checks local and global primary order, by comparing a record with the last one that the same server has
 // delivered.
 func (w *world) checkOrder(n *node, l link, from origin) {
-	c, last := &w.chain, n.delivered
+	c, last := &w.history, n.delivered
 	before, any := c.broadcast[last.record]
 	if any && c.order(from.primary, before.primary) < 0 {
 		w.fail(GlobalPrimaryOrder, "%v delivers %v after %v, which a later leader broadcast", n, l.zxid, last.zxid)
@@ -97,7 +97,7 @@ func (w *world) checkOrder(n *node, l link, from origin) {
 }
 
 // place returns the index of a record in the global committed history, or -1.
-func (c *chain) place(l link) int {
+func (c *globalHistory) place(l link) int {
 	for i := range c.links {
 		if c.links[i].record == l.record {
 			return i
@@ -108,7 +108,7 @@ func (c *chain) place(l link) int {
 
 // endAllPrimaries exempts all existing primaries from the primary integrity check. It is called after a disk rollback,
 // which loses broadcast records that no server has kept.
-func (c *chain) endAllPrimaries() {
+func (c *globalHistory) endAllPrimaries() {
 	for i := range c.primaries {
 		c.primaries[i].began = math.MaxInt
 	}

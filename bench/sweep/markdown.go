@@ -12,25 +12,25 @@ import (
 // WriteMarkdown writes the report as tables.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
-	fmt.Fprintf(&b, "%s\n\n%s %s; ensembles of one size at a time.\n\n", r.Describe(r.Settings.JVMHeap),
-		r.Settings.Describe(), r.Shape)
+	fmt.Fprintf(&b, "%s\n\n%s %s; ensembles of one size at a time.\n\n", r.Summary(r.Settings.JVMHeap),
+		r.Settings.Describe(), r.Concurrency)
 	targets := r.Targets()
 	for _, target := range targets {
-		r.pivot(&b, target+", ops/s", func(s *SizeResult, percent int) string {
-			return figure(s.Series(percent, target), "%.0f", func(m *load.Sample) float64 { return m.Rate })
+		r.pivot(&b, target+", ops/s", func(s *EnsembleSizeResult, percent int) string {
+			return figure(s.SamplesOf(percent, target), "%.0f", func(m *load.Sample) float64 { return m.OpsPerSecond })
 		})
 	}
 	if slices.Contains(targets, load.Troupe) && slices.Contains(targets, load.Apache) {
-		r.pivot(&b, "troupe/apache", func(s *SizeResult, percent int) string {
-			return report.FormatRatio(s.row(percent).Ratio(load.Troupe, load.Apache))
+		r.pivot(&b, "troupe/apache", func(s *EnsembleSizeResult, percent int) string {
+			return report.FormatRatio(s.row(percent).ThroughputRatio(load.Troupe, load.Apache))
 		})
 	}
 	for _, target := range targets {
 		if target == load.ExternalTarget {
 			continue // the CPU time of external servers is unknown
 		}
-		r.pivot(&b, target+", server CPU us/op", func(s *SizeResult, percent int) string {
-			return figure(s.Series(percent, target), "%.1f", func(m *load.Sample) float64 { return m.ServerCPU })
+		r.pivot(&b, target+", server CPU us/op", func(s *EnsembleSizeResult, percent int) string {
+			return figure(s.SamplesOf(percent, target), "%.1f", func(m *load.Sample) float64 { return m.ServerCPU })
 		})
 	}
 	r.losses(&b)
@@ -41,7 +41,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 
 // pivot writes a table with a row for each ensemble size and a column for each read percentage, like table 1 of the
 // ZooKeeper paper.
-func (r *Report) pivot(b *report.Markdown, what string, cell func(*SizeResult, int) string) {
+func (r *Report) pivot(b *report.Markdown, what string, cell func(*EnsembleSizeResult, int) string) {
 	columns := []string{what}
 	for _, percent := range r.ReadPercents() {
 		columns = append(columns, fmt.Sprintf("%d %% reads", percent))
@@ -88,19 +88,19 @@ func (r *Report) details(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-func cells(s *load.Series) []string {
+func cells(s *load.TargetSamples) []string {
 	m, cpu := &s.Median, "-"
 	if m.ServerCPU > 0 {
 		cpu = fmt.Sprintf("%.1f", m.ServerCPU)
 	}
-	cells := []string{s.Target, fmt.Sprintf("%.0f", m.Rate), fmt.Sprintf("%.0f-%.0f", s.MinRate, s.MaxRate)}
+	cells := []string{s.Target, fmt.Sprintf("%.0f", m.OpsPerSecond), fmt.Sprintf("%.0f-%.0f", s.MinRate, s.MaxRate)}
 	for _, latency := range []float64{m.P50, m.P90, m.P99, m.P999} {
 		cells = append(cells, fmt.Sprintf("%.0f", latency))
 	}
 	return append(cells, cpu, fmt.Sprintf("%.1f", m.ClientCPU), fmt.Sprintf("%.2f", m.ClientCores))
 }
 
-func figure(s *load.Series, format string, of func(*load.Sample) float64) string {
+func figure(s *load.TargetSamples, format string, of func(*load.Sample) float64) string {
 	if s == nil {
 		return "-"
 	}

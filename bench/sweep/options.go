@@ -15,17 +15,17 @@ type Options struct {
 	EnsembleSizes []int
 	// ReadPercents are the percentages of reads in the measured workloads.
 	ReadPercents []int
-	// Load has the options of each run, with exactly one concurrency level. Run overrides its Servers, Workloads and
+	// LoadOptions has the options of each run, with exactly one concurrency level. Run overrides its Servers, Workloads and
 	// Znodes.
-	Load load.Options
+	LoadOptions load.Options
 }
 
 // Defaults returns the options with which the published results are measured. There are 21 sessions, because these
 // divide evenly among 1, 3 and 7 servers, and nearly so among 5.
 func Defaults() Options {
-	o := Options{EnsembleSizes: []int{1, 3, 5, 7}, ReadPercents: []int{0, 25, 50, 75, 90, 100}, Load: load.Defaults()}
-	o.Load.Targets = []string{load.Troupe, load.Apache}
-	o.Load.ConcurrencyLevels = []load.Concurrency{{Sessions: 21, Outstanding: 20}}
+	o := Options{EnsembleSizes: []int{1, 3, 5, 7}, ReadPercents: []int{0, 25, 50, 75, 90, 100}, LoadOptions: load.Defaults()}
+	o.LoadOptions.Targets = []string{load.Troupe, load.Apache}
+	o.LoadOptions.ConcurrencyLevels = []load.Concurrency{{Sessions: 21, Outstanding: 20}}
 	return o
 }
 
@@ -46,7 +46,7 @@ func (o *Options) check() error {
 	}
 	list("servers", o.EnsembleSizes, 1, maxServers)
 	list("reads", o.ReadPercents, 0, 100)
-	if len(o.Load.ConcurrencyLevels) != 1 {
+	if len(o.LoadOptions.ConcurrencyLevels) != 1 {
 		wrong = append(wrong, errors.New("a sweep has one shape"))
 	}
 	return errors.Join(wrong...)
@@ -54,7 +54,7 @@ func (o *Options) check() error {
 
 // size returns the options of the load benchmark for one ensemble size.
 func (o *Options) size(servers int) load.Options {
-	l := o.Load
+	l := o.LoadOptions
 	l.Servers, l.Znodes, l.Workloads = servers, 0, nil
 	for _, percent := range o.ReadPercents {
 		l.Workloads = append(l.Workloads, load.MixedWorkload(percent))
@@ -63,4 +63,4 @@ func (o *Options) size(servers int) load.Options {
 }
 
 // connected returns the number of servers that the options list as external.
-func (o *Options) connected() int { return 1 + strings.Count(o.Load.ExternalServers, ",") }
+func (o *Options) connected() int { return 1 + strings.Count(o.LoadOptions.ExternalServers, ",") }

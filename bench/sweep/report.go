@@ -12,24 +12,24 @@ import (
 // Report holds the results of a benchmark sweep over ensemble sizes and read percentages.
 type Report struct {
 	report.Header
-	Settings load.Settings    `json:"settings"` // the settings common to all ensemble sizes; its field Servers is 0
-	Shape    load.Concurrency `json:"shape"`
-	Sizes    []SizeResult     `json:"sizes"` // one result for each ensemble size
+	Settings    load.Settings        `json:"settings"` // the settings common to all ensemble sizes; its field Servers is 0
+	Concurrency load.Concurrency     `json:"shape"`
+	Sizes       []EnsembleSizeResult `json:"sizes"` // one result for each ensemble size
 }
 
-// SizeResult holds the runs for one ensemble size.
-type SizeResult struct {
-	Servers int        `json:"servers"`
-	Rows    []load.Row `json:"rows"` // one row for each read percentage, lowest first
+// EnsembleSizeResult holds the runs for one ensemble size.
+type EnsembleSizeResult struct {
+	Servers int                    `json:"servers"`
+	Rows    []load.WorkloadResults `json:"rows"` // one row for each read percentage, lowest first
 }
 
 // add adds the results for one ensemble size.
 func (r *Report) add(servers int, found *load.Report) {
 	if len(r.Sizes) == 0 {
-		r.Machine, r.Settings, r.Shape = found.Machine, found.Settings, found.Rows[0].Concurrency
+		r.Machine, r.Settings, r.Concurrency = found.Machine, found.Settings, found.Rows[0].Concurrency
 		r.Settings.Servers = 0
 	}
-	r.Sizes = append(r.Sizes, SizeResult{servers, found.Rows})
+	r.Sizes = append(r.Sizes, EnsembleSizeResult{servers, found.Rows})
 }
 
 // Targets returns the names of all benchmarked servers, including those that were measured only at some ensemble sizes.
@@ -55,16 +55,16 @@ func (r *Report) ReadPercents() (percents []int) {
 	return percents
 }
 
-// Series returns a target's runs at the given read percentage; nil if there are none.
-func (s *SizeResult) Series(percent int, target string) *load.Series {
-	row := s.row(percent)
+// SamplesOf returns a target's runs at the given read percentage; nil if there are none.
+func (s *EnsembleSizeResult) SamplesOf(readPercent int, target string) *load.TargetSamples {
+	row := s.row(readPercent)
 	if row == nil {
 		return nil
 	}
-	return row.Series(target)
+	return row.SamplesOf(target)
 }
 
-func (s *SizeResult) row(percent int) *load.Row {
+func (s *EnsembleSizeResult) row(percent int) *load.WorkloadResults {
 	for i := range s.Rows {
 		if s.Rows[i].Workload == load.MixedWorkload(percent) {
 			return &s.Rows[i]
@@ -74,7 +74,7 @@ func (s *SizeResult) row(percent int) *load.Row {
 }
 
 // size is the results for an ensemble size; nil if there are none.
-func (r *Report) size(servers int) *SizeResult {
+func (r *Report) size(servers int) *EnsembleSizeResult {
 	for i := range r.Sizes {
 		if r.Sizes[i].Servers == servers {
 			return &r.Sizes[i]
@@ -85,16 +85,16 @@ func (r *Report) size(servers int) *SizeResult {
 
 // ThroughputDrop returns the fraction by which a target's throughput drops from one ensemble size to another. known is false if
 // either was not measured.
-func (r *Report) ThroughputDrop(target string, percent, from, to int) (share float64, known bool) {
-	a, b := r.size(from), r.size(to)
+func (r *Report) ThroughputDrop(target string, readPercent, fromSize, toSize int) (share float64, known bool) {
+	a, b := r.size(fromSize), r.size(toSize)
 	if a == nil || b == nil {
 		return 0, false
 	}
-	few, many := a.Series(percent, target), b.Series(percent, target)
-	if few == nil || many == nil || few.Median.Rate == 0 {
+	few, many := a.SamplesOf(readPercent, target), b.SamplesOf(readPercent, target)
+	if few == nil || many == nil || few.Median.OpsPerSecond == 0 {
 		return 0, false
 	}
-	return 1 - many.Median.Rate/few.Median.Rate, true
+	return 1 - many.Median.OpsPerSecond/few.Median.OpsPerSecond, true
 }
 
 // ReadJSON reads a report that report.WriteJSON has written. A file without results is an error.

@@ -15,7 +15,7 @@ import (
 // Run measures all ensemble sizes. When it returns, all servers that it started have exited, and their files are
 // removed. After an error, the files of the failed ensemble size are kept.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	if o.Load.ExternalServers != "" {
+	if o.LoadOptions.ExternalServers != "" {
 		o.EnsembleSizes = []int{o.connected()}
 	}
 	o.ReadPercents = slices.Sorted(slices.Values(o.ReadPercents))
@@ -26,7 +26,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r := &Report{Header: report.Header{StartTime: time.Now()}}
 	for _, servers := range o.EnsembleSizes {
 		l := o.size(servers)
-		l.Dir = filepath.Join(o.Load.Dir, fmt.Sprintf("servers-%d", servers))
+		l.Dir = filepath.Join(o.LoadOptions.Dir, fmt.Sprintf("servers-%d", servers))
 		if err := r.measure(ctx, servers, l); err != nil {
 			return nil, fmt.Errorf("%d servers: %w", servers, err)
 		}

@@ -22,10 +22,10 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 func brief(t *testing.T) Options {
 	o := Defaults()
 	o.EnsembleSizes, o.ReadPercents = []int{3, 1}, []int{100, 0}
-	l := &o.Load
-	l.Targets, l.HelperBinary, l.Dir = []string{load.Troupe}, os.Args[0], t.TempDir()
-	l.Rounds, l.Duration, l.Warmup, l.InitialWarmup, l.SettleTimeout, l.Keys = 2, 5*time.Millisecond, 0, 0, 0, 20
-	l.Config = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
+	l := &o.LoadOptions
+	l.Targets, l.ChildProcessBinary, l.Dir = []string{load.Troupe}, os.Args[0], t.TempDir()
+	l.Rounds, l.Duration, l.Warmup, l.InitialWarmup, l.IdleWaitTimeout, l.Keys = 2, 5*time.Millisecond, 0, 0, 0, 20
+	l.ExtraConfig = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
 	return o
 }
 
@@ -33,7 +33,7 @@ func brief(t *testing.T) Options {
 func TestRun_MeasuresEveryEnsembleSize(t *testing.T) {
 	t.Parallel()
 	o := brief(t)
-	o.Load.Binary = servertest.TroupeBinary(t)
+	o.LoadOptions.Binary = servertest.TroupeBinary(t)
 	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
@@ -44,12 +44,12 @@ func TestRun_MeasuresEveryEnsembleSize(t *testing.T) {
 	}
 	for _, size := range report.Sizes {
 		for _, percent := range report.ReadPercents() {
-			if s := size.Series(percent, load.Troupe); s == nil || len(s.Samples) != 2 || s.Median.Seconds <= 0 {
+			if s := size.SamplesOf(percent, load.Troupe); s == nil || len(s.Samples) != 2 || s.Median.Seconds <= 0 {
 				t.Errorf("%d servers, %d %% reads: got %+v, want 2 measured samples", size.Servers, percent, s)
 			}
 		}
 	}
-	if left, err := os.ReadDir(o.Load.Dir); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(o.LoadOptions.Dir); err != nil || len(left) > 0 {
 		t.Errorf("the directory still has %v (error %v), want it empty", left, err)
 	}
 	checkJSON(t, report)
@@ -68,7 +68,7 @@ func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 		}
 	})
 	o := brief(t)
-	o.Load.ExternalServers = server.Addr
+	o.LoadOptions.ExternalServers = server.Addr
 	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
@@ -76,9 +76,9 @@ func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 	if len(report.Sizes) != 1 || report.Sizes[0].Servers != 1 || !slices.Equal(report.Targets(), []string{load.ExternalTarget}) {
 		t.Errorf("got %+v; want one size and only the connected target", report)
 	}
-	o.Load.ExternalServers = "a:1,b:2,c:3"
+	o.LoadOptions.ExternalServers = "a:1,b:2,c:3"
 	if n := o.connected(); n != 3 {
-		t.Errorf("counted %d servers in %s, want 3", n, o.Load.ExternalServers)
+		t.Errorf("counted %d servers in %s, want 3", n, o.LoadOptions.ExternalServers)
 	}
 }
 
@@ -112,8 +112,8 @@ func TestRun_RefusesBadOptions(t *testing.T) {
 		"many servers":   func(o *Options) { o.EnsembleSizes = []int{99} },
 		"no share":       func(o *Options) { o.ReadPercents = nil },
 		"101 % reads":    func(o *Options) { o.ReadPercents = []int{101} },
-		"two shapes":     func(o *Options) { o.Load.ConcurrencyLevels = load.ConcurrencyLevels },
-		"unknown target": func(o *Options) { o.Load.Targets = []string{"etcd"} },
+		"two shapes":     func(o *Options) { o.LoadOptions.ConcurrencyLevels = load.ConcurrencyLevels },
+		"unknown target": func(o *Options) { o.LoadOptions.Targets = []string{"etcd"} },
 	} {
 		o := brief(t)
 		change(&o)
@@ -127,16 +127,16 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 	r := Report{}
 	for _, servers := range []int{1, 3, 7} {
 		rate := 700 - 100*float64(servers)
-		row := load.Row{Workload: load.MixedWorkload(0), Concurrency: load.Concurrency{Sessions: 2, Outstanding: 3}}
-		row.Targets = []load.Series{
-			{Target: load.Troupe, MinRate: 1, MaxRate: 9999, Median: load.Sample{Rate: 2 * rate, ServerCPU: 20, P50: 50, P99: 99}},
-			{Target: load.Apache, Median: load.Sample{Rate: rate, ServerCPU: 80}},
+		row := load.WorkloadResults{Workload: load.MixedWorkload(0), Concurrency: load.Concurrency{Sessions: 2, Outstanding: 3}}
+		row.Targets = []load.TargetSamples{
+			{Target: load.Troupe, MinRate: 1, MaxRate: 9999, Median: load.Sample{OpsPerSecond: 2 * rate, ServerCPU: 20, P50: 50, P99: 99}},
+			{Target: load.Apache, Median: load.Sample{OpsPerSecond: rate, ServerCPU: 80}},
 		}
 		if servers == 7 {
-			row.Targets[0].Median.Rate = 600
+			row.Targets[0].Median.OpsPerSecond = 600
 			row.Targets = row.Targets[:1]
 		}
-		r.Sizes = append(r.Sizes, SizeResult{servers, []load.Row{row}})
+		r.Sizes = append(r.Sizes, EnsembleSizeResult{servers, []load.WorkloadResults{row}})
 	}
 	var b bytes.Buffer
 	if err := r.WriteMarkdown(&b); err != nil {

@@ -32,7 +32,7 @@ func startCluster(t TB, n int, options []Option) *Cluster {
 	for _, o := range options {
 		o(&s)
 	}
-	ports, err := servers.FreePorts(2 * n)
+	ports, err := servers.ReserveFreePorts(2 * n)
 	if err != nil {
 		t.Fatalf("zktest: %v", err)
 	}

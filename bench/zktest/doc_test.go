@@ -79,7 +79,7 @@ func TestApp(t *testing.T) {
 	steps := [][]string{{"mod", "init", "example.org/app"},
 		{"mod", "edit", "-replace", "troupe=" + troupe, "-require", "troupe@v0.0.0"},
 		{"list", "-mod=mod", "-deps", "-test", "./..."}} // fails if a package cannot be imported
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		steps = append(steps, []string{"test", "./..."})
 	}
 	for _, args := range steps {

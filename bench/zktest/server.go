@@ -84,7 +84,7 @@ func (s *Server) Kill() {
 		return
 	}
 	s.cluster.network.partition(s.config.MyID)
-	left, err := s.disk.Kill()
+	left, err := s.disk.KillProcess()
 	if err = errors.Join(err, s.stop()); err != nil {
 		s.cluster.t.Fatalf("zktest: %v", err)
 	}

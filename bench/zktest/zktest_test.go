@@ -298,7 +298,7 @@ func occupiedPort(t zktest.TB) int {
 // TestConfig_SetsTheClientPort: a server listens on the port that its configuration names.
 func TestConfig_SetsTheClientPort(t *testing.T) {
 	t.Parallel()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

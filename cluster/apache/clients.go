@@ -14,13 +14,13 @@ const noZxid = ^wire.Zxid(0)
 
 // clients tracks the ensemble's sessions, and the client requests that this server has forwarded to the Apache leader.
 type clients struct {
-	sessions map[wire.SessionID]int32                    // all sessions of the ensemble, with their timeouts
-	attached map[wire.SessionID]schema.SessionGeneration // sessions with a connection to this server
-	touched  map[wire.SessionID]struct{}
-	waiting  []*request // unanswered requests, in arrival order
-	claims   int        // number of connections whose sessions are being revalidated
-	next     schema.SessionGeneration
-	ids      int64 // timestamp and counter part of the last session id that this server generated
+	sessions      map[wire.SessionID]int32                    // all sessions of the ensemble, with their timeouts
+	attached      map[wire.SessionID]schema.SessionGeneration // sessions with a connection to this server
+	touched       map[wire.SessionID]struct{}
+	waiting       []*request // unanswered requests, in arrival order
+	revalidations int        // number of connections whose sessions are being revalidated
+	next          schema.SessionGeneration
+	ids           int64 // timestamp and counter part of the last session id that this server generated
 }
 
 // request is a request that the leader has not answered.
@@ -52,8 +52,8 @@ func (l *Learner) generation() schema.SessionGeneration {
 	return schema.SessionGeneration(l.epoch)<<32 | l.next&(1<<32-1)
 }
 
-// asked forwards a client request to the leader.
-func (l *Learner) asked(e Event) {
+// forwardRequest forwards a client request to the leader.
+func (l *Learner) forwardRequest(e Event) {
 	switch e := e.(type) {
 	case Submit:
 		for i := range e.Requests {
@@ -66,14 +66,14 @@ func (l *Learner) asked(e Event) {
 				l.request(d.Session, d.Cxid|forwardedBit, op, body, d.Auth)
 			}
 		}
-	case Admit:
+	case OpenSession:
 		l.admit(e.Admit)
 	case Sync:
 		l.waiting = append(l.waiting, &request{ask: e.Request})
 		var b wire.Encoder
 		b.EncodeRequest(&wire.Sync{Path: "/"})
 		l.request(0, 0, wire.OpSync, b.Bytes(), []wire.ID{})
-	case Touch:
+	case TouchSession:
 		l.touched[e.Session] = struct{}{}
 	}
 }
@@ -114,10 +114,10 @@ func (l *Learner) revalidate(id wire.SessionID, timeout int32) {
 	l.write(peermsg.Packet{Kind: peermsg.PacketRevalidate, Data: b.Bytes()})
 }
 
-// claim revalidates the sessions of the connections that stayed open while there was no leader.
-func (l *Learner) claim() {
+// revalidateSessions revalidates the sessions of the connections that stayed open while there was no leader.
+func (l *Learner) revalidateSessions() {
 	for _, id := range sorted(l.attached) {
-		l.claims++
+		l.revalidations++
 		l.waiting = append(l.waiting, &request{id: id, claim: true})
 		l.revalidate(id, l.sessions[id])
 	}
@@ -157,7 +157,7 @@ func (l *Learner) revalidated(data []byte) {
 	switch {
 	case r == nil:
 	case r.claim:
-		if l.claims--; !valid {
+		if l.revalidations--; !valid {
 			l.closeMoved(id)
 		}
 		l.serve()

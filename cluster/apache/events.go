@@ -21,29 +21,29 @@ type (
 	Logged struct{ Zxid wire.Zxid }
 	// Submit contains writes of this server's clients, in order.
 	Submit struct{ Requests []schema.Record }
-	// Admit asks to open or resume a session for a client's connection.
-	Admit struct{ *sessions.Admit }
+	// OpenSession asks to open or resume a session for a client's connection.
+	OpenSession struct{ *sessions.Admit }
 	// Sync is a client's sync request. It is answered by a sessions.AwaitZxid that carries Request and the zxid to wait
 	// for.
 	Sync struct{ Request any }
-	// Touch reports client activity on a session, which renews its timeout.
-	Touch struct{ Session wire.SessionID }
-	// CreateMarker asks the leader to create a marker session, which signals a migration step to all learners: see
+	// TouchSession reports client activity on a session, which renews its timeout.
+	TouchSession struct{ Session wire.SessionID }
+	// CreateMarkerSession asks the leader to create a marker session, which signals a migration step to all learners: see
 	// MarkerSessionID.
-	CreateMarker struct{ MarkerKind MarkerKind }
+	CreateMarkerSession struct{ MarkerKind MarkerKind }
 	// Reconfigure asks the leader to replace the membership with Members, in Apache's server list format. It is sent by
 	// a follower that has created its vote marker session. Answered by Cutover or ReconfigDenied.
 	Reconfigure struct{ Members string }
 )
 
-func (Received) event()     {}
-func (Logged) event()       {}
-func (Submit) event()       {}
-func (Admit) event()        {}
-func (Sync) event()         {}
-func (Touch) event()        {}
-func (CreateMarker) event() {}
-func (Reconfigure) event()  {}
+func (Received) event()            {}
+func (Logged) event()              {}
+func (Submit) event()              {}
+func (OpenSession) event()         {}
+func (Sync) event()                {}
+func (TouchSession) event()        {}
+func (CreateMarkerSession) event() {}
+func (Reconfigure) event()         {}
 
 // Effect is an action for a Learner's driver, which must perform effects in order.
 type Effect interface{ effect() }

@@ -29,32 +29,32 @@ type Options struct {
 	// connection to this server.
 	Sessions         map[wire.SessionID]int32
 	AttachedSessions []peermsg.AttachedSession
-	// ForeignWrite is the last write by a client of an old server, as seen by the previous Learner.
-	ForeignWrite ForeignWrite
+	// OldClientWrite is the last write by a client of an old server, as seen by the previous Learner.
+	OldClientWrite OldClientWrite
 	// NowMillis is the Unix time in milliseconds. It seeds session ids and generations.
 	NowMillis int64
 }
 
 // EndsWithCutoverMarker reports whether the log ends with a cutover marker that has not been applied.
 func (o *Options) EndsWithCutoverMarker() bool {
-	return len(o.UnappliedTxns) > 0 && isLast(o.UnappliedTxns[len(o.UnappliedTxns)-1])
+	return len(o.UnappliedTxns) > 0 && isCutoverMarker(o.UnappliedTxns[len(o.UnappliedTxns)-1])
 }
 
 // CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it
 // need not ask the old leader again. The argument is the persisted zxid of the cutover, or 0.
-func (o *Options) CutoverCommitted(cut wire.Zxid) bool {
-	return cut != 0 && o.LastZxid == cut && o.EndsWithCutoverMarker()
+func (o *Options) CutoverCommitted(cutover wire.Zxid) bool {
+	return cutover != 0 && o.LastZxid == cutover && o.EndsWithCutoverMarker()
 }
 
 // phase is a learner's progress through the handshake.
 type phase int
 
 const (
-	greeting phase = iota
-	choosing       // waiting for the leader's DIFF, TRUNC or SNAP
+	greeting         phase = iota
+	awaitingSyncMode       // waiting for the leader's DIFF, TRUNC or SNAP
 	syncing
-	entering // NEWLEADER has arrived; waiting for UPTODATE
-	claiming // revalidating the sessions of connections that stayed open
+	awaitingUpToDate // NEWLEADER has arrived; waiting for UPTODATE
+	revalidating     // revalidating the sessions of connections that stayed open
 	serving
 	over
 )
@@ -72,14 +72,14 @@ type Learner struct {
 	applied      wire.Zxid // last transaction that was applied
 	common       wire.Zxid // last transaction that this server's log shares with the leader's
 	entered      wire.Zxid // zxid of the NEWLEADER packet; 0 once it is acknowledged
-	foreignWrite ForeignWrite
+	foreignWrite OldClientWrite
 	effects      []Effect
 	clients
 }
 
 // New returns a Learner. The driver must first perform the effect that Start returns.
 func New(o Options) *Learner {
-	return &Learner{o: o, queue: o.UnappliedTxns, last: o.LastZxid, logged: o.LastZxid, committed: o.CommittedZxid, applied: o.CommittedZxid, foreignWrite: o.ForeignWrite, clients: newClients(&o)}
+	return &Learner{o: o, queue: o.UnappliedTxns, last: o.LastZxid, logged: o.LastZxid, committed: o.CommittedZxid, applied: o.CommittedZxid, foreignWrite: o.OldClientWrite, clients: newClients(&o)}
 }
 
 // protocolVersion is the version that Apache's servers have used since 3.4.
@@ -104,14 +104,14 @@ func (l *Learner) SnapshotLoaded(at wire.Zxid, sessions map[wire.SessionID]int32
 	l.sessions = sessions
 }
 
-// Applied returns the last transaction that was applied.
-func (l *Learner) Applied() wire.Zxid { return l.applied }
+// AppliedZxid returns the last transaction that was applied.
+func (l *Learner) AppliedZxid() wire.Zxid { return l.applied }
 
 // Serving reports whether clients can be served.
 func (l *Learner) Serving() bool { return l.phase == serving }
 
-// Unapplied returns the transactions that are in the log and not applied yet, for the next learner.
-func (l *Learner) Unapplied() []*peermsg.ApacheTxn { return l.queue }
+// UnappliedTxns returns the transactions that are in the log and not applied yet, for the next learner.
+func (l *Learner) UnappliedTxns() []*peermsg.ApacheTxn { return l.queue }
 
 // Epoch returns the leader's epoch.
 func (l *Learner) Epoch() wire.Epoch { return l.epoch }
@@ -130,12 +130,12 @@ func (l *Learner) Step(e Event) []Effect {
 		l.logged = max(l.logged, e.Zxid)
 		l.acknowledge()
 		l.advance()
-	case CreateMarker:
-		l.request(MarkerSessionID(l.o.Self, e.MarkerKind), 0, wire.OpCreateSession, timeout(MarkerTimeout), super)
+	case CreateMarkerSession:
+		l.request(MarkerSessionID(l.o.Self, e.MarkerKind), 0, wire.OpCreateSession, timeout(MarkerSessionTimeoutMillis), super)
 	case Reconfigure:
 		l.reconfigure(e)
 	default:
-		l.asked(e)
+		l.forwardRequest(e)
 	}
 	return l.effects
 }
@@ -153,7 +153,7 @@ func (l *Learner) heard(p Received) {
 	case peermsg.PacketLeaderInfo:
 		l.greeted(p.Zxid.Epoch())
 	case peermsg.PacketDiff, peermsg.PacketTrunc, peermsg.PacketSnap:
-		l.chosen(p)
+		l.onSyncMode(p)
 	case peermsg.PacketProposal:
 		l.append(p.Txn)
 	case peermsg.PacketCommit, peermsg.PacketCommitAndActivate:
@@ -164,7 +164,7 @@ func (l *Learner) heard(p Received) {
 		l.append(p.Txn)
 		l.advance()
 	case peermsg.PacketNewLeader:
-		l.phase, l.entered = entering, p.Zxid
+		l.phase, l.entered = awaitingUpToDate, p.Zxid
 		if len(p.Data) > 0 {
 			l.do(OldMembership{string(p.Data)})
 		}
@@ -172,7 +172,7 @@ func (l *Learner) heard(p Received) {
 	case peermsg.PacketUpToDate:
 		l.upToDate()
 	case peermsg.PacketPing:
-		if l.phase <= entering {
+		if l.phase <= awaitingUpToDate {
 			return // the leader expects the ACK of NEWLEADER first, and would disconnect on any other packet
 		}
 		l.write(peermsg.Packet{Kind: peermsg.PacketPing, Zxid: p.Zxid, Data: l.activeSessions()})
@@ -190,7 +190,7 @@ func (l *Learner) greeted(epoch wire.Epoch) {
 		l.end(false, "the leader leads epoch %d, and this server has accepted the later epoch %d", epoch, l.o.AcceptedEpoch)
 		return
 	}
-	l.epoch, l.phase = epoch, choosing
+	l.epoch, l.phase = epoch, awaitingSyncMode
 	var e wire.Encoder
 	if epoch > l.o.AcceptedEpoch {
 		e.Int32(int32(l.o.CurrentEpoch))
@@ -200,10 +200,10 @@ func (l *Learner) greeted(epoch wire.Epoch) {
 	l.write(peermsg.Packet{Kind: peermsg.PacketAckEpoch, Zxid: l.last, Data: e.Bytes()})
 }
 
-// chosen handles the leader's choice of synchronization: DIFF, TRUNC or SNAP.
-func (l *Learner) chosen(p Received) {
+// onSyncMode handles the leader's choice of synchronization: DIFF, TRUNC or SNAP.
+func (l *Learner) onSyncMode(p Received) {
 	switch {
-	case l.phase != choosing:
+	case l.phase != awaitingSyncMode:
 		l.end(false, "the leader sent a packet of type %d too late", p.Kind)
 		return
 	case p.Kind == peermsg.PacketSnap:
@@ -224,15 +224,15 @@ func (l *Learner) chosen(p Received) {
 
 // append appends a transaction to the log.
 func (l *Learner) append(t *peermsg.ApacheTxn) {
-	if n := len(l.queue); t.Zxid <= l.last || n > 0 && isLast(l.queue[n-1]) {
+	if n := len(l.queue); t.Zxid <= l.last || n > 0 && isCutoverMarker(l.queue[n-1]) {
 		return // the leader may resend a transaction, and everything after the cutover is discarded
 	}
 	l.last = t.Zxid
-	l.origin(t)
-	if l.o.succeeds(t.Servers) {
+	l.noteOrigin(t)
+	if l.o.isCutoverMembership(t.ReconfigMembers) {
 		// Replace the reconfiguration with a cutover marker, which must be identical on all new servers.
-		t.Op, t.Session, t.Cxid = wire.OpCreateSession, MarkerSessionID(byte(t.Servers[0]), MarkerCutover), 0
-		q := &wire.CreateSession{Timeout: MarkerTimeout, Password: make([]byte, wire.PasswordSize)}
+		t.Op, t.Session, t.Cxid = wire.OpCreateSession, MarkerSessionID(byte(t.ReconfigMembers[0]), MarkerCutover), 0
+		q := &wire.CreateSession{Timeout: MarkerSessionTimeoutMillis, Password: make([]byte, wire.PasswordSize)}
 		var e wire.Encoder
 		e.EncodeRequest(q)
 		t.Request, t.Body = q, e.Bytes()
@@ -241,14 +241,14 @@ func (l *Learner) append(t *peermsg.ApacheTxn) {
 	l.do(Append{t, min(l.committed, t.Zxid)})
 }
 
-// succeeds reports whether a new membership consists only of NewServerIDs, which makes its reconfiguration the cutover.
-func (o *Options) succeeds(servers []wire.ServerID) bool {
+// isCutoverMembership reports whether a new membership consists only of NewServerIDs, which makes its reconfiguration the cutover.
+func (o *Options) isCutoverMembership(servers []wire.ServerID) bool {
 	return len(servers) > 0 && !slices.ContainsFunc(servers, func(id wire.ServerID) bool { return !slices.Contains(o.NewServerIDs, id) })
 }
 
 // acknowledge acknowledges each proposal that is on disk.
 func (l *Learner) acknowledge() {
-	if !l.o.IsVoter || l.phase <= entering {
+	if !l.o.IsVoter || l.phase <= awaitingUpToDate {
 		return
 	}
 	for _, t := range l.queue {
@@ -263,36 +263,36 @@ func (l *Learner) acknowledge() {
 func (l *Learner) advance() {
 	for len(l.queue) > 0 && l.queue[0].Zxid <= min(l.logged, l.committed) {
 		t := l.queue[0]
-		if isLast(t) && l.phase < claiming {
+		if isCutoverMarker(t) && l.phase < revalidating {
 			// Do not apply the cutover during synchronization: a new leader sends its whole log as committed before a
 			// quorum has it.
 			break
 		}
 		l.queue = l.queue[1:]
-		if l.apply(t); isLast(t) {
+		if l.apply(t); isCutoverMarker(t) {
 			l.phase = over
 			l.do(Cutover{Zxid: t.Zxid, UnansweredRequests: l.unanswered(), Sessions: l.sessions})
 			return
 		}
-		l.marked(t)
+		l.onMarkerTxn(t)
 	}
-	if l.phase == entering && l.entered != 0 && l.logged >= l.last {
+	if l.phase == awaitingUpToDate && l.entered != 0 && l.logged >= l.last {
 		l.write(peermsg.Packet{Kind: peermsg.PacketAck, Zxid: l.entered})
 		l.entered = 0
 	}
 	l.serve()
 }
 
-// marked handles a transaction of a marker session that asks the new servers to become voters. It reconnects as a
+// onMarkerTxn handles a transaction of a marker session that asks the new servers to become voters. It reconnects as a
 // follower, or reports this server's own marker or the failure of its reconfiguration.
-func (l *Learner) marked(t *peermsg.ApacheTxn) {
+func (l *Learner) onMarkerTxn(t *peermsg.ApacheTxn) {
 	switch {
-	case !IsMarker(t.Session, Vote):
+	case !IsMarkerSession(t.Session, MarkerBecomeVoter):
 	case t.Op == wire.OpCreateSession && !l.o.IsVoter:
 		l.do(RejoinAsVoter{})
-	case t.Op == wire.OpCreateSession && t.Session == MarkerSessionID(l.o.Self, Vote):
+	case t.Op == wire.OpCreateSession && t.Session == MarkerSessionID(l.o.Self, MarkerBecomeVoter):
 		l.do(VoteMarkerCreated{})
-	case t.Op == wire.OpError && t.Session == MarkerSessionID(l.o.Self, Vote) && t.Servers == nil:
+	case t.Op == wire.OpError && t.Session == MarkerSessionID(l.o.Self, MarkerBecomeVoter) && t.ReconfigMembers == nil:
 		if f, err := schema.DecodeFailedWrite(t.Body); err == nil && f.Codes[0] != wire.OK {
 			l.do(ReconfigDenied{f.Codes[0]})
 		}
@@ -301,16 +301,16 @@ func (l *Learner) marked(t *peermsg.ApacheTxn) {
 
 func (l *Learner) upToDate() {
 	l.write(peermsg.Packet{Kind: peermsg.PacketAck, Zxid: wire.MakeZxid(l.epoch, 0)})
-	l.phase = claiming
+	l.phase = revalidating
 	l.acknowledge()
-	l.claim()
+	l.revalidateSessions()
 	l.committed = max(l.committed, l.common) // the leader's whole log is committed before it sends UPTODATE
 	l.advance()
 }
 
 // serve starts serving once all sessions are revalidated and everything known to be committed is durable here.
 func (l *Learner) serve() {
-	if l.phase == claiming && l.claims == 0 && l.logged >= l.committed {
+	if l.phase == revalidating && l.revalidations == 0 && l.logged >= l.committed {
 		l.phase = serving
 		l.do(Serve{l.epoch})
 	}
@@ -322,9 +322,9 @@ var super = []wire.ID{{Scheme: "super"}}
 // reconfigure asks the old leader for the reconfiguration that performs the cutover. The request is sent in this
 // server's own marker session.
 func (l *Learner) reconfigure(e Reconfigure) {
-	id := MarkerSessionID(l.o.Self, Vote)
+	id := MarkerSessionID(l.o.Self, MarkerBecomeVoter)
 	// Claim the marker session for this connection, because an earlier connection created it.
-	l.revalidate(id, MarkerTimeout)
+	l.revalidate(id, MarkerSessionTimeoutMillis)
 	var b wire.Encoder
 	b.EncodeRequest(&wire.Reconfig{NewMembers: e.Members, ConfigID: -1})
 	l.request(id, 1, wire.OpReconfig, b.Bytes(), super)
@@ -333,7 +333,7 @@ func (l *Learner) reconfigure(e Reconfigure) {
 // Idle reports whether no request of a client is waiting.
 func (l *Learner) Idle() bool { return len(l.waiting) == 0 }
 
-// isLast reports whether a transaction is the cutover marker.
-func isLast(t *peermsg.ApacheTxn) bool {
-	return t.Op == wire.OpCreateSession && IsMarker(t.Session, MarkerCutover)
+// isCutoverMarker reports whether a transaction is the cutover marker.
+func isCutoverMarker(t *peermsg.ApacheTxn) bool {
+	return t.Op == wire.OpCreateSession && IsMarkerSession(t.Session, MarkerCutover)
 }

@@ -14,22 +14,22 @@ import (
 
 const me = 201
 
-// stage is a Learner under test, with the effects that it has returned since the last call of want.
-type stage struct {
+// fixture is a Learner under test, with the effects that it has returned since the last call of want.
+type fixture struct {
 	*testing.T
 	*Learner
 	done []string
 }
 
-func begin(t *testing.T, o Options) *stage {
+func begin(t *testing.T, o Options) *fixture {
 	t.Helper()
 	o.Self, o.NewServerIDs, o.NowMillis = me, []wire.ServerID{me, 202}, 1_000
-	s := &stage{T: t, Learner: New(o)}
+	s := &fixture{T: t, Learner: New(o)}
 	s.show(s.Start())
 	return s
 }
 
-func (s *stage) show(x Effect) {
+func (s *fixture) show(x Effect) {
 	switch x := x.(type) {
 	case SendPacket:
 		s.done = append(s.done, fmt.Sprintf("send %d %v", x.Kind, x.Zxid))
@@ -50,7 +50,7 @@ func (s *stage) show(x Effect) {
 	}
 }
 
-func (s *stage) tell(events ...Event) {
+func (s *fixture) tell(events ...Event) {
 	for _, e := range events {
 		for _, x := range s.Step(e) {
 			s.show(x)
@@ -59,7 +59,7 @@ func (s *stage) tell(events ...Event) {
 }
 
 // want compares the effects since its last call.
-func (s *stage) want(what ...string) {
+func (s *fixture) want(what ...string) {
 	s.Helper()
 	if !slices.Equal(s.done, what) {
 		s.Errorf("%q, not %q", s.done, what)
@@ -85,8 +85,8 @@ func sets(z wire.Zxid, id wire.SessionID, cxid wire.Xid) schema.Record {
 
 const z = wire.Zxid(2 << 32)
 
-// serves returns a learner that is synchronized and serving at zxid 0x200000005.
-func serves(t *testing.T, o Options) *stage {
+// servingLearner returns a learner that is synchronized and serving at zxid 0x200000005.
+func servingLearner(t *testing.T, o Options) *fixture {
 	t.Helper()
 	o.LastZxid, o.CommittedZxid = z+5, z+5
 	s := begin(t, o)
@@ -148,8 +148,8 @@ func TestLearner_RefusesDivergedHistory(t *testing.T) {
 
 // TestLearner_ServesClients: each reply goes to the connection that sent the request.
 func TestLearner_ServesClients(t *testing.T) {
-	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
-	s.tell(Admit{&sessions.Admit{Conn: 1, TimeoutMillis: 4000}}, Admit{&sessions.Admit{Conn: 2, Session: 7, TimeoutMillis: 4000}})
+	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
+	s.tell(OpenSession{&sessions.Admit{Conn: 1, TimeoutMillis: 4000}}, OpenSession{&sessions.Admit{Conn: 2, Session: 7, TimeoutMillis: 4000}})
 	fresh := s.waiting[0].id
 	s.want("send 1 0xffffffffffffffff", "send 6 0x0")
 	if uint64(fresh)>>56 != me {
@@ -197,10 +197,10 @@ func TestLearner_RevalidatesOpenSessions(t *testing.T) {
 // TestLearner_CutoverHandsOverUnansweredRequests: transactions after the cutover are ignored, and unanswered requests
 // are passed on to the new leader.
 func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
-	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: nil})
+	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: nil})
 	s.attached[7] = 1
-	s.tell(CreateMarker{MarkerCutover}, Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
-		Sync{"a sync"}, Admit{&sessions.Admit{Conn: 3, TimeoutMillis: 4000}})
+	s.tell(CreateMarkerSession{MarkerCutover}, Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
+		Sync{"a sync"}, OpenSession{&sessions.Admit{Conn: 3, TimeoutMillis: 4000}})
 	s.done = nil
 	s.tell(txn(peermsg.PacketInform, sets(z+6, 7, 5)), txn(peermsg.PacketInform, opens(z+7, MarkerSessionID(202, MarkerCutover))), txn(peermsg.PacketInform, sets(z+8, 7, 6)))
 	s.want("append 0x200000006/0x200000006", "append 0x200000007/0x200000007")
@@ -213,10 +213,10 @@ func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
 // TestLearner_CutsOverWhenReconfigRemovesAllOldServers: a reconfiguration that leaves only the servers that take over
 // ends the old ensemble.
 func TestLearner_CutsOverWhenReconfigRemovesAllOldServers(t *testing.T) {
-	s := serves(t, Options{IsVoter: true})
+	s := servingLearner(t, Options{IsVoter: true})
 	reconfigures := func(at wire.Zxid, servers ...wire.ServerID) Received {
 		h := txn(peermsg.PacketProposal, schema.Record{Zxid: at, Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
-		h.Txn.Servers = servers
+		h.Txn.ReconfigMembers = servers
 		return h
 	}
 	s.tell(reconfigures(z+6, 1, 2, me), packet(peermsg.PacketCommit, z+6), Logged{z + 6}) // an ordinary reconfiguration of the old ensemble, not the cutover
@@ -232,7 +232,7 @@ func TestLearner_CutsOverWhenReconfigRemovesAllOldServers(t *testing.T) {
 func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 	s := begin(t, Options{IsVoter: true, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: 1<<32 + 7, CommittedZxid: 1<<32 + 7})
 	end := txn(peermsg.PacketProposal, schema.Record{Zxid: 1<<32 + 8, Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
-	end.Txn.Servers = []wire.ServerID{me, 202}
+	end.Txn.ReconfigMembers = []wire.ServerID{me, 202}
 	s.tell(packet(peermsg.PacketLeaderInfo, z), packet(peermsg.PacketDiff, 1<<32+8), end, packet(peermsg.PacketCommit, 1<<32+8))
 	s.done = nil
 	s.tell(packet(peermsg.PacketNewLeader, z), Logged{1<<32 + 8})
@@ -244,11 +244,11 @@ func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 // TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt: a learner that receives the voter marker session reconnects as a
 // follower, and then requests the reconfiguration.
 func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
-	s := serves(t, Options{})
-	s.tell(CreateMarker{Vote}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, Vote))), Logged{z + 6})
-	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+MarkerSessionID(202, Vote).String()+" 0", "RejoinAsVoter")
-	mine := MarkerSessionID(me, Vote)
-	s = serves(t, Options{IsVoter: true, Sessions: map[wire.SessionID]int32{mine: MarkerTimeout}})
+	s := servingLearner(t, Options{})
+	s.tell(CreateMarkerSession{MarkerBecomeVoter}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, MarkerBecomeVoter))), Logged{z + 6})
+	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+MarkerSessionID(202, MarkerBecomeVoter).String()+" 0", "RejoinAsVoter")
+	mine := MarkerSessionID(me, MarkerBecomeVoter)
+	s = servingLearner(t, Options{IsVoter: true, Sessions: map[wire.SessionID]int32{mine: MarkerSessionTimeoutMillis}})
 	s.tell(txn(peermsg.PacketInform, opens(z+6, mine)), Logged{z + 6})
 	s.want("append 0x200000006/0x200000006", "send 3 0x200000006", "commit 0x200000006 "+mine.String()+" 0", "VoteMarkerCreated")
 	s.tell(Reconfigure{"server.201=a:1:2:participant;3"})
@@ -263,8 +263,8 @@ func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 }
 
 func TestMarkerSessionID_EncodesServerAndKind(t *testing.T) {
-	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true, MarkerSessionID(1, Vote): false, 0x100005295a90000: false, 0: false} {
-		if IsMarker(id, MarkerCutover) != want {
+	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true, MarkerSessionID(1, MarkerBecomeVoter): false, 0x100005295a90000: false, 0: false} {
+		if IsMarkerSession(id, MarkerCutover) != want {
 			t.Errorf("IsMarker(%v) = %v, want %v", id, !want, want)
 		}
 	}
@@ -287,13 +287,13 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 		{"a new session at a new server", opens(0, own), false},
 		{"the end of a session", schema.Record{Op: wire.OpCloseSession, Session: client}, false},
 		{"a container that is empty", schema.Record{Op: wire.OpDelete}, false},
-		{"the beginning of a takeover", opens(0, MarkerSessionID(202, Vote)), false},
+		{"the beginning of a takeover", opens(0, MarkerSessionID(202, MarkerBecomeVoter)), false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := serves(t, Options{})
+			s := servingLearner(t, Options{})
 			c.Zxid = z + 6
 			s.tell(txn(peermsg.PacketInform, c.Record), Logged{z + 6})
-			if o := s.ForeignWrite(); (o.Zxid != 0) != c.foreignWrite || c.foreignWrite && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
+			if o := s.OldClientWrite(); (o.Zxid != 0) != c.foreignWrite || c.foreignWrite && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
 				t.Errorf("foreign write = %v, want detected = %v, with the client's session at server 1", o, c.foreignWrite)
 			}
 		})
@@ -303,7 +303,7 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 // TestLearner_MarksForwardedWritesInTheirXid: a forwarded write carries forwardedBit, and its record has the client's
 // original xid again.
 func TestLearner_MarksForwardedWritesInTheirXid(t *testing.T) {
-	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
+	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
 	request := s.Step(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}}})[0].(SendPacket)
 	d := wire.NewDecoder(request.Data)
@@ -326,7 +326,7 @@ func TestLearner_MarksForwardedWritesInTheirXid(t *testing.T) {
 // TestLearner_DropsPendingWritesOfAMovedSession: writes of a session that has moved to another server have no answer,
 // and a takeover must not wait for one.
 func TestLearner_DropsPendingWritesOfAMovedSession(t *testing.T) {
-	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
+	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
 	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
 		txn(peermsg.PacketInform, schema.Record{Zxid: z + 6, Op: wire.OpError, Session: 7, Cxid: 5 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
@@ -341,17 +341,17 @@ func TestLearner_DropsPendingWritesOfAMovedSession(t *testing.T) {
 // ballot follows the best vote, and starts over in a later round.
 func TestBallot_FollowsServerWithLatestWrites(t *testing.T) {
 	var b Ballot
-	if v := b.Vote(); v.Round != 0 || v.Zxid != noZxid {
+	if v := b.CurrentVote(); v.ElectionEpoch != 0 || v.Zxid != noZxid {
 		t.Errorf("vote before any was received = %+v, want the round 0 placeholder", v)
 	}
-	first, later, again := Candidate{Leader: 2, Zxid: 5, Round: 1, Epoch: 1}, Candidate{Leader: 1, Zxid: 6, Round: 1, Epoch: 1}, Candidate{Leader: 3, Zxid: 4, Round: 2, Epoch: 1}
+	first, later, again := ElectionVote{Leader: 2, Zxid: 5, ElectionEpoch: 1, PeerEpoch: 1}, ElectionVote{Leader: 1, Zxid: 6, ElectionEpoch: 1, PeerEpoch: 1}, ElectionVote{Leader: 3, Zxid: 4, ElectionEpoch: 2, PeerEpoch: 1}
 	for i, c := range []struct {
-		heard   Candidate
+		heard   ElectionVote
 		changed bool
-		vote    Candidate
+		vote    ElectionVote
 	}{{first, true, first}, {first, false, first}, {later, true, later}, {first, false, later}, {again, true, again}} {
-		if changed := b.Received(c.heard); changed != c.changed || b.Vote() != c.vote {
-			t.Errorf("vote %d: changed = %t, ballot = %+v; want %t, %+v", i, changed, b.Vote(), c.changed, c.vote)
+		if changed := b.Received(c.heard); changed != c.changed || b.CurrentVote() != c.vote {
+			t.Errorf("vote %d: changed = %t, ballot = %+v; want %t, %+v", i, changed, b.CurrentVote(), c.changed, c.vote)
 		}
 	}
 }

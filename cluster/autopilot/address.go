@@ -38,7 +38,7 @@ func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
 			}
 			why = append(why, fmt.Sprintf("server %d %s %s", members[i].ID, verb, membership.QuorumAddress(members[i].ServerLine)))
 		}
-		return &MembershipChange{Members: members, LastID: v.LastID, Reason: strings.Join(why, "; ")}
+		return &MembershipChange{Members: members, HighestAssignedID: v.HighestAssignedID, Reason: strings.Join(why, "; ")}
 	}
 	return nil
 }
@@ -68,11 +68,11 @@ func (a *Autopilot) missing(m membership.Member) bool {
 	return !m.Serving && a.now-a.health[m.ID].unreachableSince >= RetryTimeout
 }
 
-// record returns a change that only writes the current membership to the log. After a restore, the membership exists
+// logMembership returns a change that only writes the current membership to the log. After a restore, the membership exists
 // only in each server's own file, and a server with an outdated file cannot link until the log overrides it.
-func (a *Autopilot) record(v LeaderView) *MembershipChange {
+func (a *Autopilot) logMembership(v LeaderView) *MembershipChange {
 	if !v.MembershipNotLogged || !slices.ContainsFunc(v.Members, a.missing) {
 		return nil
 	}
-	return &MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID, Reason: "the membership is recorded after a restore"}
+	return &MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID, Reason: "the membership is recorded after a restore"}
 }

@@ -55,23 +55,23 @@ func joinerOf(q membership.Request) joiner {
 
 // LeaderView is the leader's current view of the ensemble.
 type LeaderView struct {
-	Now            time.Duration
-	Members        []membership.Member        // sorted by id
-	LastID         wire.ServerID              // the highest id ever assigned
-	NotFinal       bool                       // the last reconfiguration may still need the servers that it removed
-	Paused         bool                       // an operator has run 'troupe ensemble hold'
-	BlockedReason  string                     // why no reconfiguration is possible now; "" if one is
-	AddressChanges []membership.AddressChange // members that have been found at other addresses
+	Now                 time.Duration
+	Members             []membership.Member        // sorted by id
+	HighestAssignedID   wire.ServerID              // the highest id ever assigned
+	NeedsRemovedServers bool                       // the last reconfiguration may still need the servers that it removed
+	Paused              bool                       // an operator has run 'troupe ensemble hold'
+	BlockedReason       string                     // why no reconfiguration is possible now; "" if one is
+	AddressChanges      []membership.AddressChange // members that have been found at other addresses
 	// MembershipNotLogged is true if the data were restored from a backup and the log has no membership record yet.
 	MembershipNotLogged bool
 }
 
 // MembershipChange is a reconfiguration that the autopilot wants to propose.
 type MembershipChange struct {
-	Members []membership.Member
-	LastID  wire.ServerID
-	Paused  bool
-	Reason  string // for operators; no commas, because those separate the lines of a reconfig request
+	Members           []membership.Member
+	HighestAssignedID wire.ServerID
+	Paused            bool
+	Reason            string // for operators; no commas, because those separate the lines of a reconfig request
 }
 
 // ReconfigRequest returns the reconfig request for the change, conditional on the version of the active membership.
@@ -80,7 +80,7 @@ func (c *MembershipChange) ReconfigRequest(version wire.Zxid) *wire.Reconfig {
 	for _, m := range c.Members {
 		b.WriteString(m.Line())
 	}
-	fmt.Fprintf(&b, "last=%d\nheld=%t\nwhy=%s\n", c.LastID, c.Paused, c.Reason)
+	fmt.Fprintf(&b, "last=%d\nheld=%t\nwhy=%s\n", c.HighestAssignedID, c.Paused, c.Reason)
 	return &wire.Reconfig{NewMembers: b.String(), ConfigID: int64(version)}
 }
 
@@ -95,15 +95,15 @@ func New(o Options) *Autopilot {
 
 // HandleRequest queues a request to join or leave. It returns the server's id once the request is fulfilled, and
 // otherwise 0 and, if known, the cause of the delay. Servers repeat the call until then.
-func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (number wire.ServerID, why string) {
+func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.ServerID, pendingReason string) {
 	if a.fulfilled(v.Members, q) {
-		if q.Kind == peermsg.RequestLeave && v.NotFinal {
+		if q.Kind == peermsg.RequestLeave && v.NeedsRemovedServers {
 			return 0, ""
 		}
 		return a.idOf(q), ""
 	}
 	if q.Kind == peermsg.RequestJoin {
-		if other := a.occupied(v.Members, v.AddressChanges, q); other != 0 {
+		if other := a.memberAtAddress(v.Members, v.AddressChanges, q); other != 0 {
 			return 0, fmt.Sprintf("server %d has this address, and is serving", other)
 		}
 	}
@@ -133,10 +133,10 @@ func (a *Autopilot) fulfilled(members []membership.Member, q membership.Request)
 	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == indexByAddress(members, q.ServerLine))
 }
 
-// occupied returns the id of a live member that is listed at a joining server's address, or 0. A member that was found
+// memberAtAddress returns the id of a live member that is listed at a joining server's address, or 0. A member that was found
 // at another address counts as live: it has not lost its disk, and keeps the listed address until its move is
 // committed.
-func (a *Autopilot) occupied(members []membership.Member, moves []membership.AddressChange, q membership.Request) wire.ServerID {
+func (a *Autopilot) memberAtAddress(members []membership.Member, moves []membership.AddressChange, q membership.Request) wire.ServerID {
 	i := indexByAddress(members, q.ServerLine)
 	if i < 0 || members[i].ID == a.idOf(q) {
 		return 0
@@ -191,7 +191,7 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 		c = a.rebalanceVoters(v)
 	}
 	if c == nil {
-		c = a.record(v)
+		c = a.logMembership(v)
 	}
 	if c != nil {
 		a.pending, a.version = a.now, version
@@ -253,7 +253,7 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 	if len(a.requests) == 0 || a.now-a.since < a.o.BatchWindow {
 		return nil
 	}
-	c, why := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}, []string(nil)
+	c, why := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}, []string(nil)
 	for _, q := range a.requests {
 		if i := indexByID(c.Members, q.ID); q.Kind == peermsg.RequestLeave && i >= 0 {
 			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves the ensemble", q.ID))
@@ -264,7 +264,7 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 		a.why = "too few of the other servers are up to date to form a quorum without this one"
 	}
 	for _, q := range a.requests {
-		if q.Kind == peermsg.RequestJoin && !a.fulfilled(c.Members, q.Request) && a.occupied(c.Members, v.AddressChanges, q.Request) == 0 {
+		if q.Kind == peermsg.RequestJoin && !a.fulfilled(c.Members, q.Request) && a.memberAtAddress(c.Members, v.AddressChanges, q.Request) == 0 {
 			why = append(why, a.addObserver(&c, q.Request))
 		}
 	}
@@ -299,11 +299,11 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 		a.dropDuplicateJoin(c, joinerOf(q))
 	}
 	if m.ID == 0 || q.ID == 0 && slices.ContainsFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID }) {
-		c.LastID++
-		m.ID = c.LastID
+		c.HighestAssignedID++
+		m.ID = c.HighestAssignedID
 		a.assigned[joinerOf(q)] = m.ID
 	}
-	c.LastID = max(c.LastID, m.ID)
+	c.HighestAssignedID = max(c.HighestAssignedID, m.ID)
 	c.Members = slices.DeleteFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID })
 	c.Members = append(c.Members, m)
 	slices.SortFunc(c.Members, func(x, y membership.Member) int { return int(x.ID - y.ID) })
@@ -335,7 +335,7 @@ func (a *Autopilot) shrink(v LeaderView) *MembershipChange {
 	if len(gone) < 2 || healthy < 3 {
 		return nil
 	}
-	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
+	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
 	c.Members[gone[0]].Voter, c.Members[gone[1]].Voter = false, false
 	c.Reason = fmt.Sprintf("two voters have been unreachable for %v: %s", a.o.ReplaceAfter, describeRoleChanges(v.Members, c.Members))
 	return &c
@@ -348,7 +348,7 @@ func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
 	if spare < 0 || dead < 0 {
 		return nil
 	}
-	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
+	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
 	c.Members[spare].Voter, c.Members[dead].Voter = true, false
 	c.Reason = fmt.Sprintf("server %d has been unreachable for %v: server %d replaces it as a voter", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
 	return &c
@@ -360,7 +360,7 @@ func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
 	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.stable(m) }) {
 		return nil
 	}
-	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
+	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
 	if !a.balance(c.Members) || slices.Equal(c.Members, v.Members) {
 		return nil
 	}
@@ -385,7 +385,7 @@ func (a *Autopilot) balance(members []membership.Member) bool {
 			spares = append(spares, i)
 		}
 	}
-	want := membership.VoterCount(len(voters) + len(spares))
+	want := membership.TargetVoterCount(len(voters) + len(spares))
 	if want < 1 {
 		return false
 	}

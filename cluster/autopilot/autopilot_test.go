@@ -30,7 +30,7 @@ func begin(t *testing.T, voters, observers int) *ensemble {
 	e := &ensemble{t: t, away: make(map[wire.ServerID]bool)}
 	for i := range voters + observers {
 		id := wire.ServerID(i + 1)
-		e.v.Members, e.v.LastID = append(e.v.Members, membership.Member{ID: id, Voter: i < voters, ServerLine: lineOf(id)}), id
+		e.v.Members, e.v.HighestAssignedID = append(e.v.Members, membership.Member{ID: id, Voter: i < voters, ServerLine: lineOf(id)}), id
 	}
 	e.lead(1)
 	return e
@@ -54,7 +54,7 @@ func (e *ensemble) pass(d time.Duration) {
 			continue
 		}
 		if c := e.k.Reconcile(e.v); c != nil {
-			e.v.Members, e.v.LastID = c.Members, c.LastID
+			e.v.Members, e.v.HighestAssignedID = c.Members, c.HighestAssignedID
 			e.why = append(e.why, c.Reason)
 		}
 		if e.String() == "" || strings.HasPrefix(e.String(), " ") {
@@ -141,10 +141,10 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	}
 	e.pass(2 * time.Second)
 	e.is("2")
-	if e.v.NotFinal = true; e.leave(1) {
+	if e.v.NeedsRemovedServers = true; e.leave(1) {
 		t.Error("the leave was confirmed before the configuration was final")
 	}
-	if e.v.NotFinal = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
+	if e.v.NeedsRemovedServers = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
 		t.Errorf("membership changes = %q, want one, after which servers 1 and 3 have left", e.why)
 	}
 	e.lead(2)

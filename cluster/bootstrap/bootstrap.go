@@ -29,41 +29,41 @@ type Bootstrapper struct {
 
 // Options are the initial state of a Bootstrapper.
 type Options struct {
-	NodeInfo        peermsg.NodeInfo // this server's own answer to discovery probes
-	PromisedCluster InitialCluster   // the initial membership that this server has promised before a restart
-	SeenEnsemble    bool             // this server has learned before a restart that an ensemble exists
-	// TrustEmpty lets an empty server take the id, and so the vote, of a member whose disk is lost.
-	TrustEmpty bool
+	NodeInfo               peermsg.NodeInfo // this server's own answer to discovery probes
+	PromisedInitialCluster InitialCluster   // the initial membership that this server has promised before a restart
+	EnsembleExists         bool             // this server has learned before a restart that an ensemble exists
+	// TrustEmptyServers lets an empty server take the id, and so the vote, of a member whose disk is lost.
+	TrustEmptyServers bool
 }
 
 // New returns a Bootstrapper.
 func New(o Options) *Bootstrapper {
-	o.NodeInfo.InitialCluster = string(o.PromisedCluster)
-	return &Bootstrapper{info: o.NodeInfo, promised: o.PromisedCluster, ensembleSeen: o.SeenEnsemble, trustEmpty: o.TrustEmpty}
+	o.NodeInfo.InitialCluster = string(o.PromisedInitialCluster)
+	return &Bootstrapper{info: o.NodeInfo, promised: o.PromisedInitialCluster, ensembleSeen: o.EnsembleExists, trustEmpty: o.TrustEmptyServers}
 }
 
 // NodeInfo returns this server's answer to discovery probes.
 func (f *Bootstrapper) NodeInfo() peermsg.NodeInfo { return f.info }
 
-// Answer is the result of probing one address.
-type Answer struct {
+// ProbeResult is the result of probing one address.
+type ProbeResult struct {
 	Address  string
 	NodeInfo *peermsg.NodeInfo // nil: there was no answer
 	Error    string            // the error, if there was no answer
-	// FromCaller says that the address is not among the seeds, but belongs to a member that has probed this server. It
+	// LearnedFromProbe says that the address is not among the seeds, but belongs to a member that has probed this server. It
 	// may be outdated.
-	FromCaller bool
+	LearnedFromProbe bool
 }
 
 // DiscoveryRound is the result of probing all addresses once.
 type DiscoveryRound struct {
 	DiscoveryError string // why ensemble.servers did not resolve; "" if it did
 	ServerLine     string // this server's server.N line without id and role; "" while its address is unknown
-	Answers        []Answer
-	// AwaitingProbes is true during the first moments after a start (node.ListenTime), in which members of an existing
+	Answers        []ProbeResult
+	// InStartupGrace is true during the first moments after a start (node.StartupProbeWait), in which members of an existing
 	// ensemble may still probe this server. Members that have done so are among the Answers, even if discovery does not
 	// list them.
-	AwaitingProbes bool
+	InStartupGrace bool
 }
 
 // Step is the Bootstrapper's decision after a DiscoveryRound.
@@ -74,16 +74,16 @@ type (
 	// PromiseInitialCluster persists the initial membership that this server agrees to, before it tells its peers. The
 	// next discovery round starts at once.
 	PromiseInitialCluster struct{ InitialCluster InitialCluster }
-	// MarkEnsembleSeen persists that an ensemble exists, so that this server never bootstraps one. The next round
+	// PersistEnsembleExists persists that an ensemble exists, so that this server never bootstraps one. The next round
 	// starts at once.
-	MarkEnsembleSeen struct{}
+	PersistEnsembleExists struct{}
 	// BecomeMember makes this server a member of an ensemble, with the given server id and membership.
 	BecomeMember struct {
 		ID             wire.ServerID
 		Membership     string // the membership, in the format of /zookeeper/config
 		InitialCluster InitialCluster
 	}
-	// RequestJoin asks the leader at an address to add this server. The answer goes to JoinAnswered.
+	// RequestJoin asks the leader at an address to add this server. The answer goes to OnJoinResponse.
 	RequestJoin struct{ Leader string }
 	// Wait reports why the server is waiting. The next round starts after RoundInterval.
 	Wait struct {
@@ -99,28 +99,28 @@ type WaitCause int
 
 // The causes of a wait.
 const (
-	DiscoveryFailed      WaitCause = iota // ensemble.servers does not resolve
-	OwnAddressUnknown                     // none of the addresses is this server's
-	PeersUnreachable                      // some discovery addresses do not answer
-	WrongServerCount                      // there are more or fewer servers than expected
-	SizeMismatch                          // the servers disagree on ensemble.size
-	AwaitingAgreement                     // all servers answer, but have not agreed on the initial cluster yet
-	PeerHasData                           // another server has standalone data, and is in no ensemble yet
-	MembersUnreachable                    // there is an ensemble, and none of its servers answers
-	Leaderless                            // there is an ensemble, and it has no leader
-	JoinPending                           // the leader has not admitted this server yet
-	PromisedPeersMissing                  // most servers of the promised initial cluster are missing
-	HasStandaloneData                     // an ensemble exists, and this server has standalone data
-	AwaitingProbes                        // all servers agree, but an existing ensemble may still probe this server
-	OnlyObserverHasData                   // this empty server has the address of the ensemble's only voter
-	RestoreConflict                       // this server was restored from a backup, and the ensemble has other data
+	DiscoveryFailed       WaitCause = iota // ensemble.servers does not resolve
+	OwnAddressUnknown                      // none of the addresses is this server's
+	PeersUnreachable                       // some discovery addresses do not answer
+	UnexpectedServerCount                  // there are more or fewer servers than expected
+	EnsembleSizeMismatch                   // the servers disagree on ensemble.size
+	AwaitingAgreement                      // all servers answer, but have not agreed on the initial cluster yet
+	PeerHasData                            // another server has standalone data, and is in no ensemble yet
+	MembersUnreachable                     // there is an ensemble, and none of its servers answers
+	Leaderless                             // there is an ensemble, and it has no leader
+	JoinPending                            // the leader has not admitted this server yet
+	PromisedPeersMissing                   // most servers of the promised initial cluster are missing
+	HasStandaloneData                      // an ensemble exists, and this server has standalone data
+	AwaitingProbes                         // all servers agree, but an existing ensemble may still probe this server
+	OnlyObserverHasData                    // this empty server has the address of the ensemble's only voter
+	RestoreConflict                        // this server was restored from a backup, and the ensemble has other data
 )
 
 // Step returns the next action, given the results of a discovery round.
 func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 	f.info.ServerLine = r.ServerLine
 	servers := f.others(r)
-	if step := f.joinExisting(servers, !slices.ContainsFunc(r.Answers, func(a Answer) bool { return a.NodeInfo == nil && !a.FromCaller })); step != nil {
+	if step := f.joinExisting(servers, !slices.ContainsFunc(r.Answers, func(a ProbeResult) bool { return a.NodeInfo == nil && !a.LearnedFromProbe })); step != nil {
 		return step
 	}
 	switch missing := unanswered(r); {
@@ -131,18 +131,18 @@ func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 	case f.info.ServerLine == "" && len(missing) == 0:
 		return Wait{Cause: OwnAddressUnknown}
 	case len(missing) > 0:
-		f.info.SeenDisks = nil
+		f.info.DiscoveredDiskIDs = nil
 		return Wait{Cause: PeersUnreachable, Addresses: missing, Detail: firstError(r), Count: f.info.EnsembleSize}
 	case f.info.HasData:
-		return f.seedFromStandalone(servers, r.AwaitingProbes)
+		return f.seedFromStandalone(servers, r.InStartupGrace)
 	}
-	return f.agree(servers, r.AwaitingProbes)
+	return f.agree(servers, r.InStartupGrace)
 }
 
 // others returns the answers of the other servers. A server that answers at several addresses appears once.
-func (f *Bootstrapper) others(r DiscoveryRound) (all []Answer) {
+func (f *Bootstrapper) others(r DiscoveryRound) (all []ProbeResult) {
 	for _, a := range r.Answers {
-		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID && !slices.ContainsFunc(all, func(o Answer) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
+		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID && !slices.ContainsFunc(all, func(o ProbeResult) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
 			all = append(all, a)
 		}
 	}
@@ -169,7 +169,7 @@ func firstError(r DiscoveryRound) string {
 }
 
 // joinExisting decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
-func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
+func (f *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Step {
 	leader, leaderless, cause := "", []string(nil), Leaderless
 	for _, s := range servers {
 		if !s.NodeInfo.IsMember {
@@ -177,7 +177,7 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		}
 		// Do not join with standalone data: it has no cluster id, so the leader could mistake it for a prefix of its
 		// log.
-		if f.info.HasData && !f.info.Imported {
+		if f.info.HasData && !f.info.DataImported {
 			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
 		}
 		if id, conflict := restore.DecideJoin(f.info, *s.NodeInfo); id != 0 {
@@ -213,7 +213,7 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		return nil
 	case !f.ensembleSeen:
 		f.ensembleSeen = true
-		return MarkEnsembleSeen{}
+		return PersistEnsembleExists{}
 	case leader == "":
 		if b, ok := f.replaceMovedVoter(servers); ok && allAnswered {
 			return b
@@ -228,15 +228,15 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 	return RequestJoin{leader}
 }
 
-// replaceMovedVoter picks the server id that an empty server with TrustEmpty takes if the ensemble has no leader and
+// replaceMovedVoter picks the server id that an empty server with TrustEmptyServers takes if the ensemble has no leader and
 // lists no member at this server's address, because the lost voters had other addresses. Such servers take the missing
 // voters' ids in the order of their own addresses. No two take the same id, provided that every discovery address has
 // answered.
-func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
-	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" || slices.ContainsFunc(servers, func(s Answer) bool { return s.NodeInfo.ServerLine == "" }) {
+func (f *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, bool) {
+	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" || slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
 	}
-	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership
+	config := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership
 	missing, rank := membership.Voters(config), 0
 	if len(missing) < 2 { // never replace a sole voter: this server would then lead and serve an empty tree
 		return BecomeMember{}, false
@@ -259,15 +259,15 @@ func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) 
 }
 
 // soleVoterIsMissing reports whether the members that have answered are observers of one voter, which has not.
-func soleVoterIsMissing(servers []Answer) bool {
-	return !slices.ContainsFunc(servers, func(s Answer) bool {
+func soleVoterIsMissing(servers []ProbeResult) bool {
+	return !slices.ContainsFunc(servers, func(s ProbeResult) bool {
 		voters := membership.Voters(s.NodeInfo.Membership)
 		return s.NodeInfo.IsMember && (len(voters) != 1 || memberWithID(servers, voters[0]) != nil)
 	})
 }
 
 // memberWithID returns the answer of the member with an id, or nil.
-func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
+func memberWithID(servers []ProbeResult, id wire.ServerID) *peermsg.NodeInfo {
 	for _, s := range servers {
 		if s.NodeInfo.IsMember && s.NodeInfo.ID == id {
 			return s.NodeInfo
@@ -276,9 +276,9 @@ func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 	return nil
 }
 
-// JoinAnswered returns the next action, given the leader's answer to RequestJoin. If answer is nil, detail says why
+// OnJoinResponse returns the next action, given the leader's answer to RequestJoin. If answer is nil, detail says why
 // the request failed.
-func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, detail string) Step {
+func (f *Bootstrapper) OnJoinResponse(leader string, answer *peermsg.NodeInfo, detail string) Step {
 	if answer != nil && answer.AssignedID != 0 {
 		return BecomeMember{ID: answer.AssignedID, Membership: answer.Membership}
 	}
@@ -290,10 +290,10 @@ func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, det
 
 // seedFromStandalone makes a server with standalone data the first member of a new ensemble, once all expected servers
 // have answered that they are in none. If another server has data too, only the operator can choose between them.
-func (f *Bootstrapper) seedFromStandalone(servers []Answer, listening bool) Step {
+func (f *Bootstrapper) seedFromStandalone(servers []ProbeResult, listening bool) Step {
 	for _, s := range servers {
 		switch {
-		case s.NodeInfo.HasData, s.NodeInfo.Imported:
+		case s.NodeInfo.HasData, s.NodeInfo.DataImported:
 			return Wait{Cause: PeerHasData, Addresses: []string{s.Address}}
 		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
 			return Wait{Cause: MembersUnreachable}
@@ -301,7 +301,7 @@ func (f *Bootstrapper) seedFromStandalone(servers []Answer, listening bool) Step
 	}
 	switch {
 	case len(servers)+1 < f.info.EnsembleSize:
-		return Wait{Cause: WrongServerCount, Count: len(servers) + 1}
+		return Wait{Cause: UnexpectedServerCount, Count: len(servers) + 1}
 	case listening:
 		return Wait{Cause: AwaitingProbes}
 	}
@@ -310,18 +310,18 @@ func (f *Bootstrapper) seedFromStandalone(servers []Answer, listening bool) Step
 }
 
 // agree runs the first phase of a bootstrap. All servers have answered, and none is a member.
-func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
+func (f *Bootstrapper) agree(servers []ProbeResult, listening bool) Step {
 	members, importers, sees := []initialMember(nil), []initialMember(nil), []string(nil)
 	size, restored := 0, f.info.Restore.ID != ""
-	for _, s := range append([]Answer{{NodeInfo: &f.info}}, servers...) {
+	for _, s := range append([]ProbeResult{{NodeInfo: &f.info}}, servers...) {
 		members, sees = append(members, initialMember{s.NodeInfo.DiskID, s.NodeInfo.ServerLine}), append(sees, s.NodeInfo.DiskID)
-		if s.NodeInfo.Imported {
+		if s.NodeInfo.DataImported {
 			importers = append(importers, members[len(members)-1])
 		}
 		size, restored = max(size, s.NodeInfo.EnsembleSize), restored && s.NodeInfo.Restore.ID == f.info.Restore.ID
 	}
 	slices.Sort(sees)
-	f.info.SeenDisks = sees
+	f.info.DiscoveredDiskIDs = sees
 	// If all servers were restored from the same backup, their ensemble.size settings may date from before the ensemble
 	// grew. Then only the largest setting counts, and it is a minimum.
 	for _, s := range servers {
@@ -331,17 +331,17 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
 			return Wait{Cause: MembersUnreachable}
 		case s.NodeInfo.EnsembleSize != f.info.EnsembleSize && !restored:
-			return Wait{Cause: SizeMismatch, Addresses: []string{s.Address}, Count: s.NodeInfo.EnsembleSize}
+			return Wait{Cause: EnsembleSizeMismatch, Addresses: []string{s.Address}, Count: s.NodeInfo.EnsembleSize}
 		}
 	}
 	switch {
 	case size == 0:
 		return Wait{Cause: MembersUnreachable}
 	case len(members) < size || len(members) > size && !restored:
-		return Wait{Cause: WrongServerCount, Count: len(members)}
+		return Wait{Cause: UnexpectedServerCount, Count: len(members)}
 	}
 	for _, s := range servers {
-		if s.NodeInfo.ServerLine == "" || !slices.Equal(s.NodeInfo.SeenDisks, sees) {
+		if s.NodeInfo.ServerLine == "" || !slices.Equal(s.NodeInfo.DiscoveredDiskIDs, sees) {
 			return Wait{Cause: AwaitingAgreement}
 		}
 	}
@@ -357,7 +357,7 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 
 // promise runs the second phase of a bootstrap. This server promises to form the given initial cluster, and becomes a
 // member once all others have made the same promise.
-func (f *Bootstrapper) promise(all InitialCluster, servers []Answer) Step {
+func (f *Bootstrapper) promise(all InitialCluster, servers []ProbeResult) Step {
 	if f.promised != all {
 		if f.promised != "" && !f.promised.mayBecome(all) && !f.trustEmpty {
 			return Wait{Cause: PromisedPeersMissing}

@@ -50,7 +50,7 @@ func (w *world) start(s *server) {
 		w.marks++
 		s.disk.mark = fmt.Sprint("disk", w.marks)
 	}
-	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, EnsembleSize: s.size}, PromisedCluster: s.disk.promised, SeenEnsemble: s.disk.met})
+	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, EnsembleSize: s.size}, PromisedInitialCluster: s.disk.promised, EnsembleExists: s.disk.met})
 }
 
 // wipe empties a server's disk.
@@ -83,7 +83,7 @@ func (w *world) round(s *server) Step {
 	}
 	for _, name := range w.names {
 		i := slices.IndexFunc(w.servers, func(o *server) bool { return o.name == name })
-		a := Answer{Address: name, Error: "silent"}
+		a := ProbeResult{Address: name, Error: "silent"}
 		if i >= 0 {
 			a.NodeInfo = w.servers[i].info()
 		}
@@ -93,7 +93,7 @@ func (w *world) round(s *server) Step {
 	switch e := step.(type) {
 	case PromiseInitialCluster:
 		s.disk.promised = e.InitialCluster
-	case MarkEnsembleSeen:
+	case PersistEnsembleExists:
 		s.disk.met = true
 	case BecomeMember:
 		s.disk.begun = &e
@@ -107,16 +107,16 @@ func (w *world) rounds(n int) {
 	}
 }
 
-// begun returns the initial clusters for which a majority of the voters has completed the bootstrap.
-func (w *world) begun() (all []InitialCluster) {
+// bootstrapped returns the initial clusters for which a majority of the voters has completed the bootstrap.
+func (w *world) bootstrapped() (all []InitialCluster) {
 	count := map[InitialCluster]int{}
 	for _, s := range w.servers {
-		if b := s.disk.begun; b != nil && int(b.ID) <= membership.VoterCount(len(b.InitialCluster.members())) {
+		if b := s.disk.begun; b != nil && int(b.ID) <= membership.TargetVoterCount(len(b.InitialCluster.members())) {
 			count[b.InitialCluster]++
 		}
 	}
 	for f, n := range count {
-		if n > membership.VoterCount(len(f.members()))/2 {
+		if n > membership.TargetVoterCount(len(f.members()))/2 {
 			all = append(all, f)
 		}
 	}
@@ -158,13 +158,13 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w.servers[3].size = 3 // this server still has an outdated ensemble.size
 	w.start(w.servers[3])
 	w.rounds(100)
-	if got := w.round(w.servers[0]); got.(Wait).Cause != SizeMismatch || got.(Wait).Count != 3 {
+	if got := w.round(w.servers[0]); got.(Wait).Cause != EnsembleSizeMismatch || got.(Wait).Count != 3 {
 		t.Errorf("step = %+v, want to wait for SizeMismatch among 3", got)
 	}
 	w.servers[3].size = 4
 	w.start(w.servers[3])
 	w.rounds(300)
-	if len(w.begun()) != 1 {
+	if len(w.bootstrapped()) != 1 {
 		t.Error("the servers did not bootstrap exactly one ensemble")
 	}
 }
@@ -194,8 +194,8 @@ func TestBootstrapper_SurvivesCrashesAndLostAnswers(t *testing.T) {
 			case 5:
 				w.names = all
 			}
-			if len(w.begun()) > 1 {
-				t.Fatalf("seed %d: two ensembles were bootstrapped:\n%s", seed, w.begun())
+			if len(w.bootstrapped()) > 1 {
+				t.Fatalf("seed %d: two ensembles were bootstrapped:\n%s", seed, w.bootstrapped())
 			}
 		}
 		w.names = all
@@ -232,7 +232,7 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	left := MemberState{DiskID: "b", ServerID: 2, InitialCluster: string(f), HasLeft: true}
 	stale := &peermsg.NodeInfo{ProcessID: 3, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}
-	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3}, false).Step(DiscoveryRound{ServerLine: lineOf(2), Answers: []Answer{{Address: "zk-3:2888", NodeInfo: stale}}})
+	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3}, false).Step(DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-3:2888", NodeInfo: stale}}})
 	if wait, ok := step.(Wait); !ok || wait.Cause != Leaderless {
 		t.Errorf("step = %+v, want to wait because there is no leader", step)
 	}
@@ -243,7 +243,7 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	round := func(leader string) DiscoveryRound {
-		return DiscoveryRound{ServerLine: lineOf(2), Answers: []Answer{{Address: "zk-1:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 1, IsMember: true, Membership: f.Membership(), Leader: leader}}}}
+		return DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-1:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 1, IsMember: true, Membership: f.Membership(), Leader: leader}}}}
 	}
 	for _, leader := range []string{"", "zk-1:2888"} {
 		for _, trustEmpty := range []bool{false, true} {
@@ -253,7 +253,7 @@ func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 			}
 		}
 	}
-	restored := (&MemberState{DiskID: "d", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true, Imported: true}, false)
+	restored := (&MemberState{DiskID: "d", EnsembleExists: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true, DataImported: true}, false)
 	if step := restored.Step(round("zk-1:2888")); step != (RequestJoin{"zk-1:2888"}) {
 		t.Errorf("step with imported data = %+v, want RequestJoin", step)
 	}
@@ -265,8 +265,8 @@ func TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}})
 	observer := &peermsg.NodeInfo{ProcessID: 2, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}
 	for _, trustEmpty := range []bool{false, true} {
-		emptied := (&MemberState{DiskID: "c", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, trustEmpty)
-		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: observer}}})
+		emptied := (&MemberState{DiskID: "c", EnsembleExists: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, trustEmpty)
+		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []ProbeResult{{Address: "zk-2:2888", NodeInfo: observer}}})
 		if wait, _ := step.(Wait); wait.Cause != OnlyObserverHasData {
 			t.Errorf("trustEmpty = %t: got %+v, want a wait for OnlyObserverHasData", trustEmpty, step)
 		}
@@ -280,8 +280,8 @@ func TestBootstrapper_EmptyServerDoesNotTakeIDOfMovedMember(t *testing.T) {
 		if moved {
 			member.ID = 1
 		}
-		emptied := (&MemberState{DiskID: "d", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 3}, true)
-		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: member}}})
+		emptied := (&MemberState{DiskID: "d", EnsembleExists: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 3}, true)
+		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []ProbeResult{{Address: "zk-2:2888", NodeInfo: member}}})
 		if _, takes := step.(BecomeMember); takes == moved {
 			t.Errorf("server %d answers: step = %+v, want BecomeMember: %t", member.ID, step, !moved)
 		}
@@ -293,7 +293,7 @@ func TestBootstrapper_EmptyServerDoesNotTakeIDOfMovedMember(t *testing.T) {
 func TestBootstrapper_DoesNotBootstrapIfAPeerHasLeftAnExistingEnsemble(t *testing.T) {
 	left := (&MemberState{DiskID: "b", ServerID: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 2, ServerLine: lineOf(2)}, false).NodeInfo()
 	empty := (&MemberState{DiskID: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, false)
-	step := empty.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: &left}}})
+	step := empty.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []ProbeResult{{Address: "zk-2:2888", NodeInfo: &left}}})
 	if wait, _ := step.(Wait); wait.Cause != MembersUnreachable {
 		t.Errorf("step = %+v, want to wait because the members are unreachable", step)
 	}
@@ -305,9 +305,9 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 	for _, n := range []int{2, 4} {
 		w := newWorld(t, 1, n)
 		last := w.servers[n-1]
-		last.f.info.Imported = true
+		last.f.info.DataImported = true
 		w.rounds(60 * n)
-		if b := last.disk.begun; b == nil || b.ID != 1 || len(w.begun()) != 1 {
+		if b := last.disk.begun; b == nil || b.ID != 1 || len(w.bootstrapped()) != 1 {
 			t.Errorf("%d servers: got %+v, want exactly one bootstrap, as server 1", n, b)
 		}
 	}
@@ -317,24 +317,24 @@ func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181",
 
 func TestBootstrapper_WithTrustEmptyNewServersTakeTheIDsOfLostVoters(t *testing.T) {
 	const config = "server.1=old1:2888:3888:participant;2181\nserver.2=old2:2888:3888:participant;2181\nserver.3=old3:2888:3888:participant;2181\n"
-	empty := func(process uint64, host string) Answer {
-		return Answer{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, ServerLine: host + ":2888:3888;2181"}}
+	empty := func(process uint64, host string) ProbeResult {
+		return ProbeResult{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, ServerLine: host + ":2888:3888;2181"}}
 	}
 	a, b := empty(1, "a"), empty(2, "b")
-	survivor := Answer{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, IsMember: true, ID: 2, Membership: config, ServerLine: "c:2888:3888;2181"}}
+	survivor := ProbeResult{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, IsMember: true, ID: 2, Membership: config, ServerLine: "c:2888:3888;2181"}}
 	for name, c := range map[string]struct {
-		self, other Answer
+		self, other ProbeResult
 		trusted     bool
 		want        wire.ServerID // the id that the server takes; 0 if it must wait
 	}{
 		"first address":                     {a, b, true, 1},
 		"second address":                    {b, a, true, 3},
-		"a caller's address is outdated":    {a, Answer{Address: "old2:2888", FromCaller: true}, true, 1},
+		"a caller's address is outdated":    {a, ProbeResult{Address: "old2:2888", LearnedFromProbe: true}, true, 1},
 		"not trusted":                       {a, b, false, 0},
-		"the other may have just taken one": {b, Answer{Address: a.Address}, true, 0},
+		"the other may have just taken one": {b, ProbeResult{Address: a.Address}, true, 0},
 	} {
-		f := New(Options{NodeInfo: *c.self.NodeInfo, SeenEnsemble: true, TrustEmpty: c.trusted})
-		step := f.Step(DiscoveryRound{ServerLine: c.self.NodeInfo.ServerLine, Answers: []Answer{c.other, survivor}})
+		f := New(Options{NodeInfo: *c.self.NodeInfo, EnsembleExists: true, TrustEmptyServers: c.trusted})
+		step := f.Step(DiscoveryRound{ServerLine: c.self.NodeInfo.ServerLine, Answers: []ProbeResult{c.other, survivor}})
 		if got, _ := step.(BecomeMember); got.ID != c.want {
 			t.Errorf("%s: step = %+v, want id %d", name, step, c.want)
 		}
@@ -343,15 +343,15 @@ func TestBootstrapper_WithTrustEmptyNewServersTakeTheIDsOfLostVoters(t *testing.
 
 func TestMemberState_RemembersARequestToLeaveUntilItHasExpired(t *testing.T) {
 	for name, c := range map[string]struct {
-		seen   Observation
+		seen   MembershipObservation
 		want   MemberState
 		rejoin bool
 	}{
-		"still listed":          {Observation{InMembership: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
-		"request has expired":   {Observation{InMembership: true, ServedFor: LeaveExpiry}, MemberState{}, false},
-		"removal is not final":  {Observation{}, MemberState{Leaving: true}, false},
-		"removed as requested":  {Observation{Final: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
-		"removed after restart": {Observation{Final: true}, MemberState{Leaving: true, HasLeft: true}, true},
+		"still listed":          {MembershipObservation{InMembership: true, ServedFor: LeaveRequestExpiry - 1}, MemberState{Leaving: true}, false},
+		"request has expired":   {MembershipObservation{InMembership: true, ServedFor: LeaveRequestExpiry}, MemberState{}, false},
+		"removal is not final":  {MembershipObservation{}, MemberState{Leaving: true}, false},
+		"removed as requested":  {MembershipObservation{ConfigIsFinal: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
+		"removed after restart": {MembershipObservation{ConfigIsFinal: true}, MemberState{Leaving: true, HasLeft: true}, true},
 	} {
 		got := MemberState{Leaving: true}
 		if rejoin := got.Observe(c.seen); got != c.want || rejoin != c.rejoin {

@@ -25,8 +25,8 @@ type Host interface {
 	NextRound(pause time.Duration)
 }
 
-// Perform records a Bootstrapper's step in state, and carries it out on the host.
-func Perform(f *Bootstrapper, state *MemberState, h Host, s Step) {
+// PerformStep records a Bootstrapper's step in state, and carries it out on the host.
+func PerformStep(f *Bootstrapper, state *MemberState, h Host, s Step) {
 	state.RecordStep(s)
 	s.perform(f, h)
 }
@@ -36,7 +36,7 @@ func (PromiseInitialCluster) perform(_ *Bootstrapper, h Host) {
 	h.NextRound(0)
 }
 
-func (MarkEnsembleSeen) perform(_ *Bootstrapper, h Host) {
+func (PersistEnsembleExists) perform(_ *Bootstrapper, h Host) {
 	h.PersistState()
 	h.NextRound(0)
 }

@@ -35,9 +35,9 @@ func (f InitialCluster) members() (all []initialMember) {
 }
 
 // IDOf returns the id of the initial member with a disk id, or false if there is none.
-func (f InitialCluster) IDOf(disk string) (wire.ServerID, bool) {
-	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.disk == disk })
-	return wire.ServerID(i + 1), i >= 0 && disk != ""
+func (f InitialCluster) IDOf(diskID string) (wire.ServerID, bool) {
+	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.disk == diskID })
+	return wire.ServerID(i + 1), i >= 0 && diskID != ""
 }
 
 // Membership returns the membership, as in /zookeeper/config.
@@ -45,7 +45,7 @@ func (f InitialCluster) Membership() string {
 	var b strings.Builder
 	members := f.members()
 	for i, s := range members {
-		b.WriteString(membership.Member{ID: wire.ServerID(i + 1), Voter: i < membership.VoterCount(len(members)), ServerLine: s.server}.Line())
+		b.WriteString(membership.Member{ID: wire.ServerID(i + 1), Voter: i < membership.TargetVoterCount(len(members)), ServerLine: s.server}.Line())
 	}
 	return b.String()
 }
@@ -54,7 +54,7 @@ func (f InitialCluster) Membership() string {
 // other lacks a majority of f's voters: those servers may have completed the bootstrap of f and acknowledged writes.
 func (f InitialCluster) mayBecome(other InitialCluster) bool {
 	members := f.members()
-	voters, missing := membership.VoterCount(len(members)), 0
+	voters, missing := membership.TargetVoterCount(len(members)), 0
 	for _, s := range members[:voters] {
 		if _, there := other.IDOf(s.disk); !there {
 			missing++

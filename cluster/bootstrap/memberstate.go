@@ -11,16 +11,16 @@ import (
 // MemberState is a server's persistent identity and membership. It mirrors metadata.Membership, which documents the
 // fields.
 type MemberState struct {
-	DiskID                         string
-	ServerID                       wire.ServerID
-	Config, InitialCluster         string
-	SeenEnsemble, Leaving, HasLeft bool
+	DiskID                           string
+	ServerID                         wire.ServerID
+	Config, InitialCluster           string
+	EnsembleExists, Leaving, HasLeft bool
 }
 
 // Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.
 func (p *MemberState) Bootstrapper(info peermsg.NodeInfo, trustEmpty bool) *Bootstrapper {
 	info.DiskID, info.ID = p.DiskID, p.ServerID
-	return New(Options{NodeInfo: info, PromisedCluster: InitialCluster(p.InitialCluster), SeenEnsemble: p.SeenEnsemble || p.HasLeft, TrustEmpty: trustEmpty})
+	return New(Options{NodeInfo: info, PromisedInitialCluster: InitialCluster(p.InitialCluster), EnsembleExists: p.EnsembleExists || p.HasLeft, TrustEmptyServers: trustEmpty})
 }
 
 // RecordStep applies a Bootstrapper's decision to the state.
@@ -28,26 +28,26 @@ func (p *MemberState) RecordStep(s Step) {
 	switch s := s.(type) {
 	case PromiseInitialCluster:
 		p.InitialCluster = string(s.InitialCluster)
-	case MarkEnsembleSeen:
-		p.SeenEnsemble = true
-	// A server that has left keeps its Leaving flag for LeaveExpiry, because a deposed leader may still list it.
+	case PersistEnsembleExists:
+		p.EnsembleExists = true
+	// A server that has left keeps its Leaving flag for LeaveRequestExpiry, because a deposed leader may still list it.
 	case BecomeMember:
 		p.ServerID, p.Config, p.InitialCluster, p.Leaving, p.HasLeft = s.ID, s.Membership, string(s.InitialCluster), p.HasLeft, false
 	}
 }
 
-// LeaveExpiry is how long a server must serve before its earlier request to leave has expired on every leader.
-const LeaveExpiry = 2 * membership.RequestTTL
+// LeaveRequestExpiry is how long a server must serve before its earlier request to leave has expired on every leader.
+const LeaveRequestExpiry = 2 * membership.RequestTTL
 
-// Observation is a member's current view of its own membership status.
-type Observation struct {
-	Servers      string // the active configuration
+// MembershipObservation is a member's current view of its own membership status.
+type MembershipObservation struct {
+	Config       string // the active configuration
 	InMembership bool   // the configuration includes this server
-	// Final is true if the server is serving and membership.ConfigIsFinal holds for the configuration. A server that is
+	// ConfigIsFinal is true if the server is serving and membership.ReconfigIsComplete holds for the configuration. A server that is
 	// still catching up also sees outdated configurations, which are not final.
-	Final     bool
-	ServedFor time.Duration // time spent serving under the current leader
-	Leaving   bool          // the current process, not only one before a restart, has asked to leave
+	ConfigIsFinal bool
+	ServedFor     time.Duration // time spent serving under the current leader
+	Leaving       bool          // the current process, not only one before a restart, has asked to leave
 }
 
 // Observe updates the state after a configuration has become active, or while the server is serving. It reports whether
@@ -55,11 +55,11 @@ type Observation struct {
 // last restart. A server that an operator has removed does not rejoin.
 //
 // Invariant: Leaving stays set while any leader may still carry out a request to leave.
-func (p *MemberState) Observe(o Observation) (rejoin bool) {
+func (p *MemberState) Observe(o MembershipObservation) (rejoin bool) {
 	switch {
 	case o.InMembership:
-		p.Config, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
-	case o.Final: // this server was removed; Config keeps the last configuration that included it
+		p.Config, p.Leaving = o.Config, o.Leaving || p.Leaving && o.ServedFor < LeaveRequestExpiry
+	case o.ConfigIsFinal: // this server was removed; Config keeps the last configuration that included it
 		p.HasLeft = p.HasLeft || p.Leaving
 		return p.Leaving && !o.Leaving
 	}

@@ -8,21 +8,21 @@ import (
 	"troupe/cluster/membership"
 )
 
-// DNSGrace is how long a new server waits for an unanswered name in ensemble.servers to start resolving to its own
+// DNSGracePeriod is how long a new server waits for an unanswered name in ensemble.servers to start resolving to its own
 // address.
-const DNSGrace = 30 * time.Second
+const DNSGracePeriod = 30 * time.Second
 
 // AddressSelector determines the address that a server advertises.
 type AddressSelector struct {
 	ProcessID         uint64
 	ConfiguredAddress string // ensemble.address; "" if it is not set
-	SRV               bool   // the seeds come from SRV records
+	SeedsFromSRV      bool   // the seeds come from SRV records
 	Port              string // the quorum port
 }
 
-// AmongSeeds returns the seed address that leads to this server itself, or "" if none does. If several do, it prefers
+// OwnSeedAddress returns the seed address that leads to this server itself, or "" if none does. If several do, it prefers
 // previous, then host names, then IPv4 addresses.
-func (s AddressSelector) AmongSeeds(seeds []Probe, previous string) (best string) {
+func (s AddressSelector) OwnSeedAddress(seeds []ProbeResult, previous string) (best string) {
 	rank := func(address string) int {
 		switch ip := ipOf(address); {
 		case address == "":
@@ -48,20 +48,20 @@ func (s AddressSelector) AmongSeeds(seeds []Probe, previous string) (best string
 	return best
 }
 
-// NonSeedAddress returns the address to advertise for a new server that is not among the seeds: the IP address from
+// FallbackAddress returns the address to advertise for a new server that is not among the seeds: the IP address from
 // which a member sees it. It returns "" while a seed name may still turn out to be this server's, because an IP address
 // stored in place of a name goes stale at the next restart. SRV records must list every server. waited is the time
 // since the server started.
-func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) string {
-	i := slices.IndexFunc(seeds, func(p Probe) bool { return p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" })
-	if i < 0 || s.SRV {
+func (s AddressSelector) FallbackAddress(seeds []ProbeResult, waited time.Duration) string {
+	i := slices.IndexFunc(seeds, func(p ProbeResult) bool { return p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" })
+	if i < 0 || s.SeedsFromSRV {
 		return ""
 	}
 	for _, p := range seeds {
-		if p.Info != nil || !IsName(p.Address) {
+		if p.Info != nil || !HasHostName(p.Address) {
 			continue
 		}
-		if _, member := membership.ServerIDAtAddress(seeds[i].Info.Membership, p.Address); waited < DNSGrace || p.Unresolved && !member {
+		if _, member := membership.ServerIDAtAddress(seeds[i].Info.Membership, p.Address); waited < DNSGracePeriod || p.Unresolved && !member {
 			return ""
 		}
 	}
@@ -70,7 +70,7 @@ func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) str
 
 // ObservedAddress returns the IP address from which a member sees this server, with the server's port; "" if none has
 // answered.
-func (s AddressSelector) ObservedAddress(probes []Probe) string {
+func (s AddressSelector) ObservedAddress(probes []ProbeResult) string {
 	for _, p := range probes {
 		if p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" && p.Info.ProcessID != s.ProcessID {
 			if strings.Contains(p.Info.CallerHost, ":") { // a host with a colon is an IPv6 address
@@ -83,26 +83,26 @@ func (s AddressSelector) ObservedAddress(probes []Probe) string {
 }
 
 // IsOwnAddress reports whether a probe of address was answered by this server itself. Wildcard addresses do not count.
-func (s AddressSelector) IsOwnAddress(address string, probes []Probe) bool {
-	return !ipOf(address).IsUnspecified() && slices.ContainsFunc(probes, func(p Probe) bool { return p.Address == address && p.answeredBy(s.ProcessID) })
+func (s AddressSelector) IsOwnAddress(address string, probes []ProbeResult) bool {
+	return !ipOf(address).IsUnspecified() && slices.ContainsFunc(probes, func(p ProbeResult) bool { return p.Address == address && p.answeredBy(s.ProcessID) })
 }
 
 // MemberAddress returns the address that a member advertises. listed is its address in the membership, and others are
 // the probes of addresses that are not seeds. A member keeps its listed address while that address still leads to it,
 // except that a seed's host name replaces an IP address. A host name is never replaced by an IP address that is not a
 // seed.
-func (s AddressSelector) MemberAddress(listed string, seeds, others []Probe) string {
+func (s AddressSelector) MemberAddress(listed string, seeds, others []ProbeResult) string {
 	if s.ConfiguredAddress != "" {
 		return s.ConfiguredAddress
 	}
 	all := slices.Concat(seeds, others)
-	found := s.AmongSeeds(seeds, listed)
+	found := s.OwnSeedAddress(seeds, listed)
 	switch observed := s.ObservedAddress(all); {
-	case s.IsOwnAddress(listed, all) && (IsName(listed) || !IsName(found)):
+	case s.IsOwnAddress(listed, all) && (HasHostName(listed) || !HasHostName(found)):
 		return listed
 	case found != "":
 		return found
-	case !s.SRV && !IsName(listed) && s.IsOwnAddress(observed, all):
+	case !s.SeedsFromSRV && !HasHostName(listed) && s.IsOwnAddress(observed, all):
 		return observed
 	}
 	return listed

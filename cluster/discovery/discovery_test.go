@@ -27,7 +27,9 @@ func changed(c *peermsg.NodeInfo, change func(*peermsg.NodeInfo)) *peermsg.NodeI
 	return c
 }
 
-func answer(address string, c *peermsg.NodeInfo) Probe { return Probe{Address: address, Info: c} }
+func answer(address string, c *peermsg.NodeInfo) ProbeResult {
+	return ProbeResult{Address: address, Info: c}
+}
 
 func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 	down := []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}, {ID: 3, ConfiguredAddress: "c:1", DialedAddress: "c:1"}}
@@ -35,24 +37,24 @@ func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 	leftover := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID, c.ClusterID = 99, "" })
 	for name, c := range map[string]struct {
 		peers  []Peer
-		probes []Probe
+		probes []ProbeResult
 		want   string
 	}{
-		"unchanged":           {down, []Probe{answer("b:1", member(2, "b:1")), {Address: "c:1"}}, "2 at b:1;"},
-		"swapped":             {down, []Probe{answer("b:1", member(3, "b:1")), answer("c:1", member(2, "c:1"))}, "2 moves to c:1;3 moves to b:1;"},
-		"seed is an alias":    {down, []Probe{answer("10.0.0.2:1", member(2, "b:1")), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
-		"name lags behind":    {down, []Probe{answer("10.0.0.2:1", member(2, "new:1")), {Address: "new:1"}}, "2 at 10.0.0.2:1;"},
-		"earlier release":     {down, []Probe{answer("10.0.0.2:1", member(2, "")), answer("b:1", member(2, ""))}, "2 at b:1;"},
-		"other ensemble":      {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "b" }))}, ""},
-		"no cluster id yet":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" }))}, "2 moves to x:1;"},
-		"no id, other list":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID, c.Membership = "", "server.1=y:1:2\n" }))}, ""},
-		"no id, and a twin":   {down, []Probe{answer("x:1", leftover), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
-		"clone of linked one": {[]Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1", ProcessID: 2}}, []Probe{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"unchanged":           {down, []ProbeResult{answer("b:1", member(2, "b:1")), {Address: "c:1"}}, "2 at b:1;"},
+		"swapped":             {down, []ProbeResult{answer("b:1", member(3, "b:1")), answer("c:1", member(2, "c:1"))}, "2 moves to c:1;3 moves to b:1;"},
+		"seed is an alias":    {down, []ProbeResult{answer("10.0.0.2:1", member(2, "b:1")), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"name lags behind":    {down, []ProbeResult{answer("10.0.0.2:1", member(2, "new:1")), {Address: "new:1"}}, "2 at 10.0.0.2:1;"},
+		"earlier release":     {down, []ProbeResult{answer("10.0.0.2:1", member(2, "")), answer("b:1", member(2, ""))}, "2 at b:1;"},
+		"other ensemble":      {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "b" }))}, ""},
+		"no cluster id yet":   {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" }))}, "2 moves to x:1;"},
+		"no id, other list":   {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID, c.Membership = "", "server.1=y:1:2\n" }))}, ""},
+		"no id, and a twin":   {down, []ProbeResult{answer("x:1", leftover), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"clone of linked one": {[]Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1", ProcessID: 2}}, []ProbeResult{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
 	} {
 		got := ""
 		for _, l := range Locate(*member(1, "a:1"), c.peers, c.probes) {
-			if l.Move != nil {
-				got += fmt.Sprintf("%d moves to %s;", l.ID, membership.QuorumAddress(l.Move.ServerLine))
+			if l.AddressChange != nil {
+				got += fmt.Sprintf("%d moves to %s;", l.ID, membership.QuorumAddress(l.AddressChange.ServerLine))
 			} else {
 				got += fmt.Sprintf("%d at %s;", l.ID, l.Address)
 			}
@@ -66,7 +68,7 @@ func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 func TestLocate_NewMemberWithOldSnapshotFindsMovedPeers(t *testing.T) {
 	own := changed(member(4, "d:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" })
 	moved := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Membership = "server.2=x:1:3888;2181\nserver.4=d:1:3888;2181\n" })
-	got := Locate(*own, []Peer{{ID: 2, ConfiguredAddress: "zk2:2888", DialedAddress: "zk2:2888"}}, []Probe{answer("x:1", moved)})
+	got := Locate(*own, []Peer{{ID: 2, ConfiguredAddress: "zk2:2888", DialedAddress: "zk2:2888"}}, []ProbeResult{answer("x:1", moved)})
 	if len(got) != 1 || got[0].Address != "x:1" {
 		t.Errorf("Locate = %+v, want server 2 at x:1", got)
 	}
@@ -84,18 +86,18 @@ func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 	first := answer("zk1:2888", member(1, "zk1:2888"))
 	for name, c := range map[string]struct {
 		srv    bool
-		other  Probe
+		other  ProbeResult
 		waited time.Duration
 		want   string
 	}{
 		"all names are others":   {other: answer("zk2:2888", member(2, "zk2:2888")), want: "10.0.0.9:2888"},
-		"IP seed is down":        {other: Probe{Address: "10.0.0.2:2888"}, want: "10.0.0.9:2888"},
+		"IP seed is down":        {other: ProbeResult{Address: "10.0.0.2:2888"}, want: "10.0.0.9:2888"},
 		"SRV lacks this server":  {srv: true, other: answer("zk2:2888", member(2, "zk2:2888")), waited: time.Hour},
-		"new name is unresolved": {other: Probe{Address: "zk3:2888", Unresolved: true}, waited: time.Hour},
-		"name may be stale":      {other: Probe{Address: "zk2:2888"}, waited: DNSGrace - 1},
-		"member is gone":         {other: Probe{Address: "zk2:2888", Unresolved: true}, waited: DNSGrace, want: "10.0.0.9:2888"},
+		"new name is unresolved": {other: ProbeResult{Address: "zk3:2888", Unresolved: true}, waited: time.Hour},
+		"name may be stale":      {other: ProbeResult{Address: "zk2:2888"}, waited: DNSGracePeriod - 1},
+		"member is gone":         {other: ProbeResult{Address: "zk2:2888", Unresolved: true}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 	} {
-		if got := (AddressSelector{ProcessID: 9, SRV: c.srv, Port: "2888"}).NonSeedAddress([]Probe{first, c.other}, c.waited); got != c.want {
+		if got := (AddressSelector{ProcessID: 9, SeedsFromSRV: c.srv, Port: "2888"}).FallbackAddress([]ProbeResult{first, c.other}, c.waited); got != c.want {
 			t.Errorf("%s: NonSeedAddress = %q, want %q", name, got, c.want)
 		}
 	}
@@ -105,16 +107,16 @@ func TestMemberAddress_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 	self, other := member(1, ""), member(2, "")
 	for name, c := range map[string]struct {
 		listed        string
-		seeds, others []Probe
+		seeds, others []ProbeResult
 		want          string
 	}{
-		"listed name works":   {"zk1:1", []Probe{answer("10.0.0.1:1", self)}, []Probe{answer("zk1:1", self)}, "zk1:1"},
-		"name replaces IP":    {"10.0.0.1:1", []Probe{answer("zk1:1", self)}, []Probe{answer("10.0.0.1:1", self)}, "zk1:1"},
-		"swapped":             {"10.0.0.1:1", []Probe{answer("10.0.0.1:1", other), answer("10.0.0.2:1", self)}, nil, "10.0.0.2:1"},
-		"dual stack":          {"10.0.0.7:1", []Probe{answer("[::1]:1", self), answer("10.0.0.1:1", self)}, nil, "10.0.0.1:1"},
-		"not among the seeds": {"10.0.0.7:1", []Probe{answer("10.0.0.2:1", other)}, []Probe{answer("10.0.0.9:1", self)}, "10.0.0.9:1"},
-		"own name lags":       {"zk1:1", []Probe{answer("zk2:1", other)}, []Probe{answer("10.0.0.9:1", self)}, "zk1:1"},
-		"wildcard line":       {"0.0.0.0:1", []Probe{answer("10.0.0.1:1", self)}, []Probe{answer("0.0.0.0:1", self)}, "10.0.0.1:1"},
+		"listed name works":   {"zk1:1", []ProbeResult{answer("10.0.0.1:1", self)}, []ProbeResult{answer("zk1:1", self)}, "zk1:1"},
+		"name replaces IP":    {"10.0.0.1:1", []ProbeResult{answer("zk1:1", self)}, []ProbeResult{answer("10.0.0.1:1", self)}, "zk1:1"},
+		"swapped":             {"10.0.0.1:1", []ProbeResult{answer("10.0.0.1:1", other), answer("10.0.0.2:1", self)}, nil, "10.0.0.2:1"},
+		"dual stack":          {"10.0.0.7:1", []ProbeResult{answer("[::1]:1", self), answer("10.0.0.1:1", self)}, nil, "10.0.0.1:1"},
+		"not among the seeds": {"10.0.0.7:1", []ProbeResult{answer("10.0.0.2:1", other)}, []ProbeResult{answer("10.0.0.9:1", self)}, "10.0.0.9:1"},
+		"own name lags":       {"zk1:1", []ProbeResult{answer("zk2:1", other)}, []ProbeResult{answer("10.0.0.9:1", self)}, "zk1:1"},
+		"wildcard line":       {"0.0.0.0:1", []ProbeResult{answer("10.0.0.1:1", self)}, []ProbeResult{answer("0.0.0.0:1", self)}, "10.0.0.1:1"},
 	} {
 		if got := (AddressSelector{ProcessID: 1, Port: "1"}).MemberAddress(c.listed, c.seeds, c.others); got != c.want {
 			t.Errorf("%s: MemberAddress = %q, want %q", name, got, c.want)
@@ -125,17 +127,17 @@ func TestMemberAddress_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 	up := member(1, "")
 	for name, c := range map[string]struct {
-		probes []Probe
+		probes []ProbeResult
 		silent []string
 	}{
-		"no IPv6 route":       {[]Probe{answer("10.0.0.1:1", up), {Address: "[2001:db8::1]:1"}}, nil},
-		"no IPv4 route":       {[]Probe{{Address: "10.0.0.1:1"}, answer("[2001:db8::1]:1", up)}, nil},
-		"server is down":      {[]Probe{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, {Address: "[2001:db8::1]:1"}, {Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
-		"only own IPv6 works": {[]Probe{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up), {Address: "[2001:db8::2]:1"}}, nil},
-		"nobody answers":      {[]Probe{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
+		"no IPv6 route":       {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "[2001:db8::1]:1"}}, nil},
+		"no IPv4 route":       {[]ProbeResult{{Address: "10.0.0.1:1"}, answer("[2001:db8::1]:1", up)}, nil},
+		"server is down":      {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, {Address: "[2001:db8::1]:1"}, {Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
+		"only own IPv6 works": {[]ProbeResult{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up), {Address: "[2001:db8::2]:1"}}, nil},
+		"nobody answers":      {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
 	} {
 		var silent []string
-		for _, p := range UsableProbes(c.probes) {
+		for _, p := range DropUnreachableIPFamily(c.probes) {
 			if p.Info == nil {
 				silent = append(silent, p.Address)
 			}
@@ -152,8 +154,8 @@ func TestLocate_FindsRestoredMemberDespiteItsProvisionalClusterID(t *testing.T) 
 	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
 	own := peermsg.NodeInfo{ProcessID: 1, IsMember: true, ID: 1, ClusterID: "zookeeper-final", Membership: config}
 	for _, imported := range []bool{true, false} {
-		moved := peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, ClusterID: "zookeeper-first", Membership: config, ServerLine: "c:1:2;3", Imported: imported}
-		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}}, []Probe{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
+		moved := peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, ClusterID: "zookeeper-first", Membership: config, ServerLine: "c:1:2;3", DataImported: imported}
+		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}}, []ProbeResult{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
 			t.Errorf("Locate = %+v for a server with only restored data = %t, want it found only then", got, imported)
 		}
 	}

@@ -2,7 +2,7 @@
 // its address is only where it was last seen. The driver probes addresses by exchanging NodeInfo messages, and the
 // functions here evaluate the results. They do no I/O and read no clock.
 //
-//	UsableProbes     which of the probed seed addresses count
+//	DropUnreachableIPFamily     which of the probed seed addresses count
 //	AddressSelector  the address that a server advertises
 //	Locate           the current addresses of the other members
 //

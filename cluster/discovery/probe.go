@@ -7,15 +7,17 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Probe is the result of sending a NodeInfo to an address.
-type Probe struct {
+// ProbeResult is the result of sending a NodeInfo to an address.
+type ProbeResult struct {
 	Address    string            // host:port
 	Info       *peermsg.NodeInfo // nil if nobody answered
 	Error      string            // why nobody answered
 	Unresolved bool              // the host name did not resolve
 }
 
-func (p Probe) answeredBy(process uint64) bool { return p.Info != nil && p.Info.ProcessID == process }
+func (p ProbeResult) answeredBy(process uint64) bool {
+	return p.Info != nil && p.Info.ProcessID == process
+}
 
 // ipOf returns the IP address of host:port; it is invalid if the host is a name.
 func ipOf(address string) netip.Addr {
@@ -23,16 +25,16 @@ func ipOf(address string) netip.Addr {
 	return at.Addr()
 }
 
-// IsName reports whether the host of an address is a name.
-func IsName(address string) bool { return address != "" && !ipOf(address).IsValid() }
+// HasHostName reports whether the host of an address is a name.
+func HasHostName(address string) bool { return address != "" && !ipOf(address).IsValid() }
 
-// UsableProbes filters the probes of a dual-stack name, whose IPv4 and IPv6 addresses lead to the same servers. It
+// DropUnreachableIPFamily filters the probes of a dual-stack name, whose IPv4 and IPv6 addresses lead to the same servers. It
 // drops the unanswered addresses of one family if only the other family answers, or if the other family answers
 // completely and has at least as many addresses. A bootstrap still needs ensemble.size servers, so this cannot hide a
 // missing one.
-func UsableProbes(probes []Probe) []Probe {
+func DropUnreachableIPFamily(probes []ProbeResult) []ProbeResult {
 	var total, answered [2]int
-	family := func(p Probe) int {
+	family := func(p ProbeResult) int {
 		if ipOf(p.Address).Is6() {
 			return 1
 		}
@@ -43,7 +45,7 @@ func UsableProbes(probes []Probe) []Probe {
 			answered[family(p)]++
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(probes), func(p Probe) bool {
+	return slices.DeleteFunc(slices.Clone(probes), func(p ProbeResult) bool {
 		own, other := family(p), 1-family(p)
 		return p.Info == nil && answered[other] > 0 && (answered[own] == 0 || answered[other] == total[other] && total[other] >= total[own])
 	})

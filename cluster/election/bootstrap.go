@@ -7,22 +7,22 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// maxAwaits bounds how many AwaitAbsentVoters periods a bootstrap waits for voters that have not answered.
+// maxWaitPeriods bounds how many AwaitAbsentVoters periods a bootstrap waits for voters that have not answered.
 //
 // A quorum of empty servers proves nothing about the other voters: one of them may hold all the data and start a moment
 // later. So an empty leader is elected only after every voter has reported that it is empty too, or has been waited
 // for. An unreachable voter gets one period. A voter whose quorum port accepts connections may still be loading its
-// data, and gets up to maxAwaits periods, with one more if it restarts meanwhile. A voter that is known to have data is
+// data, and gets up to maxWaitPeriods periods, with one more if it restarts meanwhile. A voter that is known to have data is
 // waited for indefinitely.
-const maxAwaits = 10
+const maxWaitPeriods = 10
 
 // bootstrapState is the elector's state while no reachable voter has data, so that the ensemble may have to bootstrap.
 type bootstrapState struct {
-	served  bool                              // this server has served clients since its process started
-	probed  map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
-	await   uint64                            // id of the running timer for absent voters; 0 if there is none
-	awaited int                               // waiting periods that have elapsed since a quorum became reachable
-	reading int                               // the last waiting period in which a voter seemed to be loading its data
+	served            bool                              // this server has served clients since its process started
+	probed            map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
+	waitTimerID       uint64                            // id of the running timer for absent voters; 0 if there is none
+	periodsElapsed    int                               // waiting periods that have elapsed since a quorum became reachable
+	lastLoadingPeriod int                               // the last waiting period in which a voter seemed to be loading its data
 }
 
 // mayBootstrap reports whether this server's candidate may be elected although some voters have not answered. A
@@ -41,25 +41,25 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		n, up := e.peers[id]
 		o := e.probed[id]
 		switch hasData := o.HasData || n != nil && n.LastZxid != 0; {
-		case id == e.self || hasData && begun(candidate) && !o.HasOlderData:
+		case id == e.self || hasData && hasBootstrapped(candidate) && !o.HasOlderData:
 			// No need to wait: the voter is this server, or the candidate's own ensemble wrote its data.
 		case hasData:
 			return false, out
 		// The voter has answered; one that reports Observing is still loading its data, or has just stepped down.
 		case n != nil && n.State != peermsg.Observing:
 		case up, o.Listening:
-			enough = maxAwaits
+			enough = maxWaitPeriods
 		default:
-			enough = max(enough, min(e.reading+1, maxAwaits))
+			enough = max(enough, min(e.lastLoadingPeriod+1, maxWaitPeriods))
 		}
 	}
-	if e.awaited >= enough || e.isFollowed() {
+	if e.periodsElapsed >= enough || e.isFollowed() {
 		return true, out
 	}
-	if e.await == 0 {
-		e.waits++
-		e.await = e.waits
-		out = append(out, AwaitAbsentVoters{e.await})
+	if e.waitTimerID == 0 {
+		e.lastTimerID++
+		e.waitTimerID = e.lastTimerID
+		out = append(out, AwaitAbsentVoters{e.waitTimerID})
 	}
 	return false, out
 }
@@ -74,39 +74,41 @@ func (e *Elector) wouldIgnoreData(candidate peermsg.LogPosition) bool {
 		o, n := e.probed[id], e.peers[id]
 		// Only observers matter here, because a connected voter with data wins the election anyway.
 		observed := n != nil && n.LastZxid != 0 && !e.config.IsVoter(id)
-		return (o.HasData || observed) && (o.HasOlderData || !begun(candidate))
+		return (o.HasData || observed) && (o.HasOlderData || !hasBootstrapped(candidate))
 	})
 }
 
 // bootstraps reports whether electing this candidate would start a new, empty ensemble.
 func (e *Elector) bootstraps(candidate peermsg.LogPosition) bool {
-	return candidate.LastZxid == 0 && !(e.served && begun(e.mine.LogPosition))
+	return candidate.LastZxid == 0 && !(e.served && hasBootstrapped(e.mine.LogPosition))
 }
 
-// begun reports whether a server with an empty log has already taken part in a bootstrap: it has entered an epoch, and
+// hasBootstrapped reports whether a server with an empty log has already taken part in a bootstrap: it has entered an epoch, and
 // has not had to reset it. Such a server knows of no data that is older than its ensemble.
-func begun(c peermsg.LogPosition) bool { return !c.LostLog && (c.LogIntact || c.CurrentEpoch != 0) }
+func hasBootstrapped(c peermsg.LogPosition) bool {
+	return !c.LostLog && (c.LogIntact || c.CurrentEpoch != 0)
+}
 
 // onProbeResult records a probe of a server that is not connected.
 func (e *Elector) onProbeResult(o PeerProbeResult) {
 	was := e.probed[o.Peer]
-	if was.Listening && !o.Listening && e.reading > 0 && e.await != 0 {
-		e.reading = e.awaited + 1
+	if was.Listening && !o.Listening && e.lastLoadingPeriod > 0 && e.waitTimerID != 0 {
+		e.lastLoadingPeriod = e.periodsElapsed + 1
 	}
 	o.HasData, o.HasOlderData = o.HasData || was.HasData, o.HasOlderData || was.HasOlderData
 	e.probed[o.Peer] = o
 }
 
-// onAwaited handles the end of one period of waiting for absent voters before a bootstrap.
-func (e *Elector) onAwaited(wait uint64) {
-	if e.await == 0 || wait != e.await {
+// onWaitPeriodEnd handles the end of one period of waiting for absent voters before a bootstrap.
+func (e *Elector) onWaitPeriodEnd(wait uint64) {
+	if e.waitTimerID == 0 || wait != e.waitTimerID {
 		return
 	}
-	e.await = 0
-	e.awaited++
+	e.waitTimerID = 0
+	e.periodsElapsed++
 	for id, o := range e.probed {
 		if o.Listening && e.config.IsVoter(id) {
-			e.reading = e.awaited
+			e.lastLoadingPeriod = e.periodsElapsed
 		}
 	}
 }

@@ -90,7 +90,7 @@ func TestBootstrap_WaitsLongerForVoterWhoseQuorumPortIsOpen(t *testing.T) {
 	for n := 1; ; n++ {
 		out := e.Step(TimerExpired{await}, nil)
 		if elected(out) == 2 {
-			if n != maxAwaits {
+			if n != maxWaitPeriods {
 				t.Errorf("elected after %d periods, want maxAwaits", n)
 			}
 			return
@@ -114,8 +114,8 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 		"refuses links":   {0, true, 1},
 		"reads once":      {1, false, 3},
 		"reads for long":  {4, false, 6},
-		"reads for ever":  {maxAwaits, false, maxAwaits},
-		"reads, refuses":  {1, true, maxAwaits},
+		"reads for ever":  {maxWaitPeriods, false, maxWaitPeriods},
+		"reads, refuses":  {1, true, maxWaitPeriods},
 		"does not answer": {0, false, 1},
 	} {
 		e, await := empty(t, StartElection{LogPosition: nothing})

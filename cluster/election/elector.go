@@ -72,7 +72,7 @@ type (
 	// StartFinalizeTimer asks for a TimerExpired with the same TimerID after FinalizeWait.
 	StartFinalizeTimer struct{ TimerID uint64 }
 	// AwaitAbsentVoters asks for a TimerExpired with the same TimerID after one period of waiting for unreachable
-	// voters. A quorum of empty servers waits like this before it bootstraps without them: see maxAwaits.
+	// voters. A quorum of empty servers waits like this before it bootstraps without them: see maxWaitPeriods.
 	AwaitAbsentVoters struct{ TimerID uint64 }
 )
 
@@ -93,19 +93,19 @@ func (AwaitAbsentVoters) effect()  {}
 
 // Elector is the state machine that runs fast leader election on one server.
 type Elector struct {
-	self       wire.ServerID
-	voter      bool
-	config     quorum.Config
-	quorum     quorum.Quorum // the quorum rule of config
-	mine       peermsg.Notification
-	ineligible bool
-	unverified bool
-	peers      map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
-	order      []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
-	waits      uint64                                  // id of the last timer that was started
-	wait       uint64                                  // id of the last finalize timer
-	asked      bool                                    // a finalize timer was started for the current votes
-	waited     bool                                    // the finalize timer has expired
+	self            wire.ServerID
+	voter           bool
+	config          quorum.Config
+	quorum          quorum.Quorum // the quorum rule of config
+	mine            peermsg.Notification
+	ineligible      bool
+	unverified      bool
+	peers           map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
+	order           []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
+	lastTimerID     uint64                                  // id of the last timer that was started
+	finalizeTimerID uint64                                  // id of the last finalize timer
+	finalizeStarted bool                                    // a finalize timer was started for the current votes
+	finalizeExpired bool                                    // the finalize timer has expired
 	bootstrapState
 }
 
@@ -157,7 +157,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.configure(ev.Config)
 		e.mine.LogPosition = ev.LogPosition
 		e.mine.State, e.mine.Leader, e.ineligible, e.unverified = peermsg.Looking, wire.Nobody, ev.Ineligible, ev.UnverifiedImport
-		e.asked, e.waited, e.served = false, false, ev.HasServed
+		e.finalizeStarted, e.finalizeExpired, e.served = false, false, ev.HasServed
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:
@@ -167,13 +167,13 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 	case SteppedDown:
 		e.mine.State, e.mine.Leader = peermsg.Observing, wire.Nobody
 	case TimerExpired:
-		e.waited = e.waited || e.asked && ev.TimerID == e.wait
-		e.onAwaited(ev.TimerID)
+		e.finalizeExpired = e.finalizeExpired || e.finalizeStarted && ev.TimerID == e.finalizeTimerID
+		e.onWaitPeriodEnd(ev.TimerID)
 	}
 	if !e.reachesQuorum() {
-		e.await, e.awaited, e.reading = 0, 0, 0
+		e.waitTimerID, e.periodsElapsed, e.lastLoadingPeriod = 0, 0, 0
 	}
-	e.mine.Electable = (e.config.MayLead(e.self) || e.config.Unconfirmed) && !e.ineligible && !(e.unverified && e.reachesVerified()) && e.reachesQuorum()
+	e.mine.Electable = (e.config.MayLead(e.self) || e.config.CommitMayBeUnknown) && !e.ineligible && !(e.unverified && e.reachesServedCandidate()) && e.reachesQuorum()
 	elected := wire.Nobody
 	if e.mine.State == peermsg.Looking {
 		elected, out = e.vote(out)
@@ -221,15 +221,15 @@ func (e *Elector) vote(out []Effect) (wire.ServerID, []Effect) {
 		ready, out = e.mayBootstrap(out)
 	}
 	if !ready {
-		e.asked, e.waited = false, false
+		e.finalizeStarted, e.finalizeExpired = false, false
 		return wire.Nobody, out
 	}
-	if !e.unanimous() && !e.waited {
-		if !e.asked {
-			e.asked = true
-			e.waits++
-			e.wait = e.waits
-			out = append(out, StartFinalizeTimer{e.wait})
+	if !e.unanimous() && !e.finalizeExpired {
+		if !e.finalizeStarted {
+			e.finalizeStarted = true
+			e.lastTimerID++
+			e.finalizeTimerID = e.lastTimerID
+			out = append(out, StartFinalizeTimer{e.finalizeTimerID})
 		}
 		return wire.Nobody, out
 	}
@@ -284,12 +284,12 @@ func (e *Elector) reachesQuorum() bool {
 	return e.quorum.IsQuorum(reached)
 }
 
-// reachesVerified reports whether a reachable candidate has a tree that has been served to clients. Such a candidate
+// reachesServedCandidate reports whether a reachable candidate has a tree that has been served to clients. Such a candidate
 // should win over this server's imported tree; otherwise the higher id would win between logs that end at the same
 // zxid. A candidate with a shorter log is ignored, because it could not lead this server, which may be needed for the
 // quorum. A candidate that is neither looking nor following this server is ignored too, because it may be waiting for
 // an operator.
-func (e *Elector) reachesVerified() bool {
+func (e *Elector) reachesServedCandidate() bool {
 	for _, n := range e.peers {
 		if n == nil || !n.Electable || !n.LogIntact || n.LastZxid == 0 || quorum.ComparePositions(n.LogPosition, e.mine.LogPosition) < 0 {
 			continue
@@ -336,8 +336,8 @@ func better(a peermsg.LogPosition, aID wire.ServerID, b peermsg.LogPosition, bID
 	return cmp.Or(quorum.ComparePositions(a, b), cmp.Compare(aID, bID)) > 0
 }
 
-// votesAlike reports whether a peer votes for this server's candidate.
-func (e *Elector) votesAlike(id wire.ServerID) bool {
+// votesForSameCandidate reports whether a peer votes for this server's candidate.
+func (e *Elector) votesForSameCandidate(id wire.ServerID) bool {
 	n := e.peers[id]
 	return n != nil && n.Leader == e.mine.Leader && (n.State == peermsg.Looking || n.State == peermsg.Following)
 }
@@ -360,11 +360,11 @@ func (e *Elector) agreed() bool {
 			continue
 		}
 		known = append(known, n.LogPosition)
-		if e.votesAlike(id) {
+		if e.votesForSameCandidate(id) {
 			note(id, n.LogPosition)
 		}
 	}
-	if e.mine.Leader != e.self && !e.votesAlike(e.mine.Leader) {
+	if e.mine.Leader != e.self && !e.votesForSameCandidate(e.mine.Leader) {
 		return false
 	}
 	if quorum.MayBootstrap(len(known) == len(e.config.AllVoters()), known...) {
@@ -376,7 +376,7 @@ func (e *Elector) agreed() bool {
 // unanimous reports whether all reachable voters vote as this server does.
 func (e *Elector) unanimous() bool {
 	for _, id := range e.order {
-		if e.config.IsVoter(id) && !e.votesAlike(id) {
+		if e.config.IsVoter(id) && !e.votesForSameCandidate(id) {
 			return false
 		}
 	}

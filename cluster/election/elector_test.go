@@ -233,13 +233,13 @@ func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 
 func TestElector_ServersThatLostTheirLogsDoNotFormAQuorum(t *testing.T) {
 	lostLog := peermsg.LogPosition{LostLog: true}
-	begun := peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}
+	hasBootstrapped := peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}
 	imported := peermsg.LogPosition{LastZxid: 5}
 	empty := peermsg.LogPosition{CurrentEpoch: 3, LogIntact: true}
 	for name, c := range map[string]struct {
 		mine, first, third peermsg.LogPosition
 		leader             wire.ServerID
-	}{"a first start": {lostLog, lostLog, lostLog, 3}, "a first start after an interrupted one": {lostLog, lostLog, begun, 3},
+	}{"a first start": {lostLog, lostLog, lostLog, 3}, "a first start after an interrupted one": {lostLog, lostLog, hasBootstrapped, 3},
 		"one disk of three is lost": {lostLog, has(1, 5), has(1, 5), 3}, "two disks of three are lost": {lostLog, lostLog, has(1, 5), wire.Nobody},
 		"imported data and two new servers": {lostLog, imported, lostLog, 1}, "imported data and an empty ensemble": {empty, imported, empty, 1}} {
 		t.Run(name, func(t *testing.T) {

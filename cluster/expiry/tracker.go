@@ -130,9 +130,9 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 	return t.expire(t.now - t.paused)
 }
 
-// EachRemaining calls f for every session, in no particular order, with the time until it expires if its client stays
+// EachTimeToExpiry calls f for every session, in no particular order, with the time until it expires if its client stays
 // silent.
-func (t *Tracker) EachRemaining(now time.Duration, f func(id wire.SessionID, left time.Duration)) {
+func (t *Tracker) EachTimeToExpiry(now time.Duration, f func(id wire.SessionID, left time.Duration)) {
 	for id, e := range t.sessions {
 		f(id, time.Duration(e.bucket)*t.tick+t.paused-now)
 	}

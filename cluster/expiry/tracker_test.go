@@ -39,7 +39,7 @@ func TestTracker_ExpiresSessionWithinTwoTicksOfItsTimeout(t *testing.T) {
 	}
 }
 
-// TestTracker_ReportsRemainingTime: a session expires at the first tick after the time that EachRemaining gives.
+// TestTracker_ReportsRemainingTime: a session expires at the first tick after the time that EachTimeToExpiry gives.
 func TestTracker_ReportsRemainingTime(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	timeouts := map[wire.SessionID]time.Duration{1: 250 * time.Millisecond, 2: 700 * time.Millisecond, 3: 700 * time.Millisecond}
@@ -49,7 +49,7 @@ func TestTracker_ReportsRemainingTime(t *testing.T) {
 	tr.Tick(tick)
 	tr.Touch(3, tick)
 	told := map[wire.SessionID]time.Duration{}
-	tr.EachRemaining(tick, func(id wire.SessionID, left time.Duration) { told[id] = tick + left })
+	tr.EachTimeToExpiry(tick, func(id wire.SessionID, left time.Duration) { told[id] = tick + left })
 	over := run(tr, tick, 2*time.Second, nil)
 	if len(told) != 3 || told[3] != told[2]+tick {
 		t.Errorf("expiry times = %v, want three, the last two one tick apart", told)

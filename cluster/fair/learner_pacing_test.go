@@ -33,10 +33,10 @@ func TestWriteScheduler_PacesHeavyWritesByTheSlowestLearner(t *testing.T) {
 			s.Tick(now)
 			for _, cost := range []int{1, c.cost, c.cost} { // the last write has to wait
 				submit(1, "heavy", cost)
-				s.Proposed(1)
+				s.OnProposed(1)
 			}
 			now += leaderLatency
-			pause := s.Applied(1, now)
+			pause := s.OnApplied(1, now)
 			if pause != c.want {
 				t.Fatalf("pause = %v, want %v", pause, c.want)
 			}
@@ -47,9 +47,9 @@ func TestWriteScheduler_PacesHeavyWritesByTheSlowestLearner(t *testing.T) {
 				if !submit(2, "light", 1) {
 					t.Error("a light write waits for the pause, want it admitted")
 				}
-				s.Proposed(2)
+				s.OnProposed(2)
 				now += pause
-				s.Applied(1, now)
+				s.OnApplied(1, now)
 			}
 			if item, _ := s.Next(now); item != "heavy" {
 				t.Errorf("Next = %q, want heavy", item)

@@ -6,11 +6,11 @@ import "container/heap"
 type Discipline int
 
 const (
-	// ByService equalizes the cost that clients are served over time (start-time fair queuing). It suits CPU time.
-	ByService Discipline = iota
-	// ByOccupancy equalizes the cost that clients have in flight at any moment. It suits slots and memory, and does not
+	// ShareByWorkServed equalizes the cost that clients are served over time (start-time fair queuing). It suits CPU time.
+	ShareByWorkServed Discipline = iota
+	// ShareByWorkInFlight equalizes the cost that clients have in flight at any moment. It suits slots and memory, and does not
 	// slow a client down to the pace of another client whose requests wait in a downstream queue.
-	ByOccupancy
+	ShareByWorkInFlight
 )
 
 // maxOvercommitted is the number of active flows above which Options.Overcommit has no effect. It bounds how far a
@@ -26,7 +26,7 @@ type Options struct {
 	// Overcommit lets a flow that uses less than its share pass a full queue. Without it, a light client would wait
 	// for one of the heavy client's requests to finish.
 	Overcommit bool
-	// Burst is the maximum credit, in cost units, that a flow can accumulate while idle (ByService only). It keeps a
+	// Burst is the maximum credit, in cost units, that a flow can accumulate while idle (ShareByWorkServed only). It keeps a
 	// client from losing its share in the gaps between a reply and its next request.
 	Burst int
 }
@@ -46,20 +46,20 @@ type Queue[T any] struct {
 
 // Flow is one client's state in one Queue. The zero value is an idle flow of weight 1.
 type Flow[T any] struct {
-	extra    int     // the flow's weight minus 1, so that the zero value has weight 1
-	held     int     // cost of the flow's requests that are in flight
-	tag      float64 // virtual time at which the flow's next request starts
-	served   uint64  // sequence number of the flow's last admission; breaks ties round robin
-	waiting  waitList[T]
-	clock    Turn   // virtual time for sharing the flow fairly between its connections
-	arrivals uint64 // number of requests queued so far; breaks ties in arrival order
-	position int    // index in the backlog heap. Invariant: a flow is in the heap iff requests wait
-	active   bool
+	extraWeight int     // the flow's weight minus 1, so that the zero value has weight 1
+	held        int     // cost of the flow's requests that are in flight
+	tag         float64 // virtual time at which the flow's next request starts
+	served      uint64  // sequence number of the flow's last admission; breaks ties round robin
+	waiting     waitList[T]
+	clock       VirtualTime // virtual time for sharing the flow fairly between its connections
+	arrivals    uint64      // number of requests queued so far; breaks ties in arrival order
+	position    int         // index in the backlog heap. Invariant: a flow is in the heap iff requests wait
+	active      bool
 }
 
-// Turn is a request's virtual finish time, as in weighted fair queuing. It orders the waiting requests of one flow, and
+// VirtualTime is a request's virtual finish time, as in weighted fair queuing. It orders the waiting requests of one flow, and
 // is measured in the cost served to each of the flow's connections.
-type Turn float64
+type VirtualTime float64
 
 // InFlight returns the cost that the flow has been granted and has not released.
 func (f *Flow[T]) InFlight() int { return f.held }
@@ -68,7 +68,7 @@ func (f *Flow[T]) InFlight() int { return f.held }
 func (f *Flow[T]) Idle() bool { return !f.active }
 
 // Weight returns the flow's weight.
-func (f *Flow[T]) Weight() int { return f.extra + 1 }
+func (f *Flow[T]) Weight() int { return f.extraWeight + 1 }
 
 // NewQueue returns an empty queue.
 func NewQueue[T any](o Options) *Queue[T] {
@@ -89,7 +89,7 @@ func (q *Queue[T]) SetWeight(f *Flow[T], weight int) {
 	if f.active {
 		q.weights += weight - f.Weight()
 	}
-	f.extra = weight - 1
+	f.extraWeight = weight - 1
 	q.update(f)
 }
 
@@ -109,10 +109,10 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 // Enqueue queues a request that TryAcquire has not admitted; Next returns its item once it is admitted. after is the
 // Turn of the connection's previous waiting request, or 0 if there is none. A small request may overtake larger ones of
 // the same flow, but never that previous request.
-func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after Turn, item T) Turn {
-	others := Turn(len(f.waiting))
+func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after VirtualTime, item T) VirtualTime {
+	others := VirtualTime(len(f.waiting))
 	// Charge only part of the cost here; Next adds the rest to the flow's virtual time.
-	turn := max(f.clock, after) + Turn(cost)*others/(others+1)
+	turn := max(f.clock, after) + VirtualTime(cost)*others/(others+1)
 	f.arrivals++
 	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
@@ -131,7 +131,7 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 	if q.held >= q.o.Limit && !q.underShare(f, w.cost) {
 		return item, false
 	}
-	f.clock += Turn(w.cost) / Turn(len(f.waiting))
+	f.clock += VirtualTime(w.cost) / VirtualTime(len(f.waiting))
 	if f.waiting.pop(); len(f.waiting) == 0 {
 		f.waiting, f.clock = nil, 0
 		heap.Pop(&q.backlog)
@@ -159,7 +159,7 @@ func (q *Queue[T]) underShare(f *Flow[T], cost int) bool {
 	if !q.o.Overcommit || q.active > maxOvercommitted {
 		return false
 	}
-	if q.o.Discipline == ByService {
+	if q.o.Discipline == ShareByWorkServed {
 		return f.tag < q.clock && f.held+cost <= q.o.Limit/8
 	}
 	weights := q.weights
@@ -201,7 +201,7 @@ func (b *backlog[T]) Len() int { return len(b.flows) }
 func (b *backlog[T]) Less(i, j int) bool {
 	f, g := b.flows[i], b.flows[j]
 	x, y := f.tag, g.tag
-	if b.discipline == ByOccupancy {
+	if b.discipline == ShareByWorkInFlight {
 		x, y = float64(f.held*g.Weight()), float64(g.held*f.Weight())
 	}
 	return x < y || x == y && f.served < g.served

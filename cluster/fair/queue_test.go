@@ -46,7 +46,7 @@ func TestQueue_SharesFollowWeightsNotConnectionsOrRequestSizes(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		o := Options{Discipline: Discipline(seed % 2), Limit: 128, Overcommit: seed%4 < 2, Burst: 512}
 		maxCost := 300
-		if o.Discipline == ByOccupancy { // allow more error, because occupancy changes in steps of one whole request
+		if o.Discipline == ShareByWorkInFlight { // allow more error, because occupancy changes in steps of one whole request
 			o.Limit, maxCost = 1000, 8
 		}
 		apps, weights := make([]*app, 2+rnd.IntN(4)), 0
@@ -68,7 +68,7 @@ func TestQueue_SharesFollowWeightsNotConnectionsOrRequestSizes(t *testing.T) {
 }
 
 func TestQueue_LightClientPassesAFullQueue(t *testing.T) {
-	for _, d := range []Discipline{ByService, ByOccupancy} {
+	for _, d := range []Discipline{ShareByWorkServed, ShareByWorkInFlight} {
 		q := NewQueue[*app](Options{Discipline: d, Limit: 128, Overcommit: true, Burst: 512})
 		saturate(q, []*app{{connections: 200, cost: 100, weight: 1}}, 1000)
 		var quiet Flow[*app]
@@ -106,7 +106,7 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 		q := NewQueue[request](o)
 		var flows [6]Flow[request]
 		var asked, admitted [len(flows)]int
-		var last [len(flows)]Turn
+		var last [len(flows)]VirtualTime
 		var running []request
 		held := 0
 		admit := func(r request) {

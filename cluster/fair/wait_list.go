@@ -2,7 +2,7 @@ package fair
 
 // waiting is a queued request that has not been admitted yet.
 type waiting[T any] struct {
-	turn    Turn
+	turn    VirtualTime
 	arrival uint64 // arrival order, which breaks ties between equal virtual finish times
 	cost    int
 	item    T

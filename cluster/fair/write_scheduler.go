@@ -30,7 +30,7 @@ type WriteScheduler[T any] struct {
 	barriers   []T                            // barriers that are ready for Next
 	admitted   proposal[T]                    // the write just admitted, until the caller reports its zxid
 	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
-	resting    proposal[T]                    // a large write that still occupies the window after it was applied
+	lingering  proposal[T]                    // a large write that still occupies the window after it was applied
 	restUntil  time.Duration
 	learners   applyLatencies
 	flushing   bool
@@ -57,7 +57,7 @@ type writingSession[T any] struct {
 	usage  Usage
 	queued int               // number of the session's waiting writes
 	flow   *Flow[*queued[T]] // the flow in which those writes wait; nil if there are none
-	last   Turn              // virtual finish time of the last waiting write; 0 if there is none
+	last   VirtualTime       // virtual finish time of the last waiting write; 0 if there is none
 }
 
 type queued[T any] struct {
@@ -185,9 +185,9 @@ func (s *WriteScheduler[T]) releaseBarriers(origin wire.ServerID) {
 	}
 }
 
-// Proposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after
+// OnProposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after
 // a barrier, or after a write that is not tracked.
-func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
+func (s *WriteScheduler[T]) OnProposed(zxid wire.Zxid) {
 	p := s.admitted
 	s.admitted = proposal[T]{}
 	switch {
@@ -200,23 +200,25 @@ func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 	}
 }
 
-// Tracking reports whether any admitted write is still in flight. Only then does the caller have to report applied
+// HasWritesInFlight reports whether any admitted write is still in flight. Only then does the caller have to report applied
 // zxids.
-func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
+func (s *WriteScheduler[T]) HasWritesInFlight() bool {
+	return len(s.pipeline) > 0 || s.lingering.flow != nil
+}
 
-// Applied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
+// OnApplied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
 // caller must call it again after that time.
-func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again time.Duration) {
-	if s.resting.flow != nil && now >= s.restUntil {
-		s.queue.Release(s.resting.flow, s.resting.cost)
-		s.resting = proposal[T]{}
+func (s *WriteScheduler[T]) OnApplied(zxid wire.Zxid, now time.Duration) (retryAfter time.Duration) {
+	if s.lingering.flow != nil && now >= s.restUntil {
+		s.queue.Release(s.lingering.flow, s.lingering.cost)
+		s.lingering = proposal[T]{}
 	}
 	n := 0
 	for ; n < len(s.pipeline) && s.pipeline[n].zxid <= zxid; n++ {
 		p := s.pipeline[n]
-		if pause := s.learners.pause(p.cost, now-p.start); pause > 0 && s.resting.flow == nil {
-			again = pause
-			s.resting, s.restUntil = p, now+again
+		if pause := s.learners.pause(p.cost, now-p.start); pause > 0 && s.lingering.flow == nil {
+			retryAfter = pause
+			s.lingering, s.restUntil = p, now+retryAfter
 		} else {
 			s.queue.Release(p.flow, p.cost)
 		}
@@ -229,7 +231,7 @@ func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again ti
 	if s.window.observe(last.start, now, last.load, s.queue.Backlogged()); !s.flushing {
 		s.queue.SetLimit(s.window.size)
 	}
-	return again
+	return retryAfter
 }
 
 // LearnerApplied records how long a learner took to apply a commit for which IsHeavy is true.
@@ -237,9 +239,9 @@ func (s *WriteScheduler[T]) LearnerApplied(id wire.ServerID, latency, now time.D
 	s.learners[id] = applyLatency{latency, now}
 }
 
-// Flush permanently lifts the limit on writes in flight. A leader that steps down calls it, so that it proposes all
+// DisableLimit permanently lifts the limit on writes in flight. A leader that steps down calls it, so that it proposes all
 // writes that it has accepted.
-func (s *WriteScheduler[T]) Flush() {
+func (s *WriteScheduler[T]) DisableLimit() {
 	s.flushing = true
 	s.queue.SetLimit(math.MaxInt32)
 }

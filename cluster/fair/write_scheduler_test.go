@@ -31,11 +31,11 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 			}
 			pending = slices.DeleteFunc(pending, func(other item) bool { return other == it })
 			if it.session == 0 || rnd.IntN(20) == 0 { // simulates a session that moves to another server
-				s.Proposed(0)
+				s.OnProposed(0)
 				return
 			}
 			zxid++
-			s.Proposed(zxid)
+			s.OnProposed(zxid)
 		}
 		for step := range 1500 {
 			now := time.Duration(step) * time.Millisecond
@@ -43,7 +43,7 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 			it := item{step, wire.ServerID(session % 3), session}
 			switch dice := rnd.IntN(10); {
 			case step == 1499:
-				s.Flush()
+				s.DisableLimit()
 			case step == 700:
 				p = &Policy{Disabled: seed%10 == 1, Weights: Rules{DefaultRuleKey: 2}}
 			case dice < 5:
@@ -58,15 +58,15 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 				}
 			default:
 				applied = min(applied+wire.Zxid(rnd.IntN(3)), zxid)
-				s.Applied(applied, now)
+				s.OnApplied(applied, now)
 			}
 			for it, ok := s.Next(now); ok; it, ok = s.Next(now) {
 				proceed(it)
 			}
 		}
-		s.Applied(zxid, time.Minute)
+		s.OnApplied(zxid, time.Minute)
 		s.Tick(time.Hour)
-		if left := len(pending) + len(s.clients) + len(s.sessions) + len(s.origins) + s.queue.InFlight(); left != 0 || s.Tracking() {
+		if left := len(pending) + len(s.clients) + len(s.sessions) + len(s.origins) + s.queue.InFlight(); left != 0 || s.HasWritesInFlight() {
 			t.Errorf("seed %d: %d entries are left after Flush, want none", seed, left)
 		}
 	}
@@ -92,7 +92,7 @@ func (e ensemble) run(p *Policy) (share map[string]float64, throughput float64, 
 	propose := func(x session) {
 		zxid++
 		proposed = append(proposed, x)
-		s.Proposed(zxid)
+		s.OnProposed(zxid)
 	}
 	submit := func(x session) {
 		if s.Submit(Write{Origin: wire.ServerID(x.id % 3), Session: x.id, Auth: from(x.client), Cost: cost}, x, p, now) {
@@ -111,7 +111,7 @@ func (e ensemble) run(p *Policy) (share map[string]float64, throughput float64, 
 		done := proposed
 		batch, proposed = e.fsync+time.Duration(len(done)*cost)*e.perWrite, nil
 		now += batch
-		s.Applied(zxid, now)
+		s.OnApplied(zxid, now)
 		for x, ok := s.Next(now); ok; x, ok = s.Next(now) {
 			propose(x)
 		}
@@ -156,7 +156,7 @@ func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 		if !s.Submit(Write{Session: wire.SessionID(i % 10), Auth: from("a"), Cost: 100}, i, &Policy{}, 0) {
 			t.Fatalf("write %d of the only client was queued, want it admitted at once", i)
 		}
-		if s.Proposed(wire.Zxid(i + 1)); s.Tracking() {
+		if s.OnProposed(wire.Zxid(i + 1)); s.HasWritesInFlight() {
 			t.Fatalf("write %d of the only client is tracked, want no tracking without contention", i)
 		}
 	}

@@ -20,11 +20,11 @@ import (
 type LocalState struct {
 	// Hello is this server's own Hello. Its StoredData.ClusterID must be set even if the log is empty.
 	Hello peermsg.Hello
-	// RetiredClusters are the cluster ids of the data that restores have replaced on this server.
-	RetiredClusters []string
-	// MayInclude reports whether this server's log may have begun as a copy of a standalone server's log that ends at
+	// ReplacedClusterIDs are the cluster ids of the data that restores have replaced on this server.
+	ReplacedClusterIDs []string
+	// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log that ends at
 	// the given zxid. See node.MayIncludeStandaloneLog.
-	MayInclude func(wire.Zxid) bool
+	MayIncludeStandaloneLog func(wire.Zxid) bool
 }
 
 // Verdict says whether a peer's data are compatible with this server's.
@@ -32,22 +32,22 @@ type Verdict int
 
 // The outcomes of comparing two servers' data.
 const (
-	Accepted        Verdict = iota
-	RestoreConflict         // one server was restored from a backup; the other has live data or another backup
-	UnrelatedData           // both have data, and neither history includes the other
-	OtherCluster            // the cluster ids differ
+	Accepted          Verdict = iota
+	RestoreConflict           // one server was restored from a backup; the other has live data or another backup
+	UnrelatedData             // both have data, and neither history includes the other
+	ClusterIDMismatch         // the cluster ids differ
 )
 
 // CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
 func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
-	if err := restore.CheckCompatible(own.Hello, peer, own.RetiredClusters); err != nil {
+	if err := restore.CheckCompatible(own.Hello, peer, own.ReplacedClusterIDs); err != nil {
 		return RestoreConflict, err
 	}
-	if peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayInclude) {
+	if peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayIncludeStandaloneLog) {
 		return UnrelatedData, fmt.Errorf("server %d has data of another ensemble", peer.Server)
 	}
 	if err := CheckClusterID(own.Hello.ClusterID, peer); err != nil {
-		return OtherCluster, err
+		return ClusterIDMismatch, err
 	}
 	return Accepted, nil
 }
@@ -58,9 +58,9 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 	switch {
 	case node.SameCluster(own, theirs):
 		return nil
-	case own == node.ImportedID, theirs == node.ImportedID:
+	case own == node.ImportedClusterID, theirs == node.ImportedClusterID:
 		imported, other := "this server", fmt.Sprintf("server %d", peer.Server)
-		if theirs == node.ImportedID {
+		if theirs == node.ImportedClusterID {
 			imported, other = other, imported
 		}
 		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, and %s belongs to an ensemble that was started without them and has data of its own; "+
@@ -68,7 +68,7 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 			"move the directory troupe away on those that were started without them, and start all", imported, other)
 	}
 	err := fmt.Errorf("server %d belongs to another ensemble: its id is %s, this one's %s", peer.Server, theirs, own)
-	if strings.HasPrefix(own, node.ImportedID) && strings.HasPrefix(theirs, node.ImportedID) {
+	if strings.HasPrefix(own, node.ImportedClusterID) && strings.HasPrefix(theirs, node.ImportedClusterID) {
 		err = fmt.Errorf("%w. Both began with data from a backup or an import: if a restore has left out one of them, stop that server, restore the same backup there, and start it again; "+
 			"to keep the data of the one that was left out, stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
 	}
@@ -81,7 +81,7 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 	if own.ConfigVersion != 0 || peer.ConfigVersion != 0 {
 		return nil
 	}
-	if peer.Groups == peermsg.GroupsUnknown && peer.ClusterVersions.High >= schema.ClusterVersionGroups {
+	if peer.QuorumGroups == peermsg.QuorumGroupsUnknown && peer.ClusterVersions.High >= schema.ClusterVersionQuorumGroups {
 		return nil // the peer may have groups but does not send them, so the rules cannot be compared
 	}
 	mine, err := quorumRule(own)
@@ -99,8 +99,8 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 
 // quorumRule returns the voters, groups and weights that a Hello announces.
 func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
-	if h.Groups != peermsg.GroupsUnknown {
-		if c, err = quorum.ParseConfig(h.Groups); err != nil {
+	if h.QuorumGroups != peermsg.QuorumGroupsUnknown {
+		if c, err = quorum.ParseConfig(h.QuorumGroups); err != nil {
 			return c, fmt.Errorf("server %d sends groups that cannot be read: %w", h.Server, err)
 		}
 	}

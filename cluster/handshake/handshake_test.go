@@ -12,7 +12,7 @@ func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
 	live := func(cluster string) peermsg.Hello {
 		return peermsg.Hello{ClusterID: cluster, Leaderless: true, StoredData: peermsg.DataSummary{ClusterID: cluster, LastZxid: 7}}
 	}
-	own := LocalState{Hello: live("a"), MayInclude: func(wire.Zxid) bool { return false }}
+	own := LocalState{Hello: live("a"), MayIncludeStandaloneLog: func(wire.Zxid) bool { return false }}
 	for name, c := range map[string]struct {
 		peer peermsg.Hello
 		want Verdict
@@ -21,8 +21,8 @@ func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
 		"empty":                   {peermsg.Hello{}, Accepted},
 		"other cluster":           {live("b"), UnrelatedData},
 		"standalone data":         {live(""), UnrelatedData},
-		"other cluster, lost log": {peermsg.Hello{ClusterID: "b"}, OtherCluster},
-		"restored":                {peermsg.Hello{ClusterID: node.ImportedID, Restore: peermsg.RestorePoint{ID: "x"}}, RestoreConflict},
+		"other cluster, lost log": {peermsg.Hello{ClusterID: "b"}, ClusterIDMismatch},
+		"restored":                {peermsg.Hello{ClusterID: node.ImportedClusterID, Restore: peermsg.RestorePoint{ID: "x"}}, RestoreConflict},
 	} {
 		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
 			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
@@ -32,7 +32,7 @@ func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
 
 func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 	hello := func(groups string, version uint64) peermsg.Hello {
-		return peermsg.Hello{Groups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}}}
+		return peermsg.Hello{QuorumGroups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}}}
 	}
 	const heavy = "group.1=1:2:3\nweight.3=3\n"
 	for name, c := range map[string]struct {

@@ -46,9 +46,9 @@ const (
 
 // Release describes the binary and the upgrade policy of a server.
 type Release struct {
-	Version             string `json:"version,omitempty"`             // "" if the server has not announced it
-	MaxClusterVersion   uint8  `json:"max_cluster_version,omitempty"` // 0 if the server was never reached
-	HoldsClusterVersion bool   `json:"holds_cluster_version"`
+	Version            string `json:"version,omitempty"`             // "" if the server has not announced it
+	MaxClusterVersion  uint8  `json:"max_cluster_version,omitempty"` // 0 if the server was never reached
+	PinsClusterVersion bool   `json:"holds_cluster_version"`
 }
 
 // Member is one server of the ensemble.
@@ -120,7 +120,7 @@ func Assess(v View) Report {
 	for i := range r.Members {
 		m := &r.Members[i]
 		v.observe(m)
-		r.ClusterVersionHeld = r.ClusterVersionHeld || m.HoldsClusterVersion
+		r.ClusterVersionHeld = r.ClusterVersionHeld || m.PinsClusterVersion
 		if m.Voter {
 			r.Voters++
 		}
@@ -233,8 +233,8 @@ func (r Report) CanStop(id wire.ServerID) error {
 	return fmt.Errorf("the other voters are not a quorum without server %d: %s", id, strings.Join(r.Problems, "; "))
 }
 
-// CanFinalize returns nil if all members serve clients and support a cluster version, and otherwise the reason.
-func (r Report) CanFinalize(version uint8) error {
+// CanFinalizeUpgrade returns nil if all members serve clients and support a cluster version, and otherwise the reason.
+func (r Report) CanFinalizeUpgrade(version uint8) error {
 	if r.Status == Unavailable {
 		return fmt.Errorf("the ensemble is unavailable: %s", strings.Join(r.Problems, "; "))
 	}

@@ -9,14 +9,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// TransferTarget returns the server to which leadership can be transferred: want, or, if want is wire.Nobody, the
+// LeadershipTransferTarget returns the server to which leadership can be transferred: want, or, if want is wire.Nobody, the
 // healthy follower with the least lag.
-func (r Report) TransferTarget(want wire.ServerID) (wire.ServerID, error) {
+func (r Report) LeadershipTransferTarget(want wire.ServerID) (wire.ServerID, error) {
 	if r.Status == Unavailable {
 		return wire.Nobody, fmt.Errorf("the ensemble is unavailable: %s", strings.Join(r.Problems, "; "))
 	}
 	leader, _ := r.Member(r.LeaderID)
-	if leader.MaxClusterVersion < schema.ClusterVersionTransferTo && want == wire.Nobody {
+	if leader.MaxClusterVersion < schema.ClusterVersionLeaderTransferTarget && want == wire.Nobody {
 		want = r.ReportedBy // older leaders transfer only to the server that asks
 	}
 	if want == wire.Nobody {
@@ -31,9 +31,9 @@ func (r Report) TransferTarget(want wire.ServerID) (wire.ServerID, error) {
 		return wire.Nobody, fmt.Errorf("server %d is an observer", want)
 	case m.State != Serving:
 		return wire.Nobody, errors.New(m.problem())
-	case leader.MaxClusterVersion < schema.ClusterVersionTransfer:
+	case leader.MaxClusterVersion < schema.ClusterVersionLeaderTransfer:
 		return wire.Nobody, errors.New("the leader's release does not support it: restart the leader instead")
-	case leader.MaxClusterVersion < schema.ClusterVersionTransferTo && want != r.ReportedBy:
+	case leader.MaxClusterVersion < schema.ClusterVersionLeaderTransferTarget && want != r.ReportedBy:
 		return wire.Nobody, fmt.Errorf("the leader runs an earlier release: send the request to server %d itself", want)
 	}
 	return want, nil

@@ -12,14 +12,14 @@ import (
 
 // HasMemberAt reports whether a configuration, in the format of /zookeeper/config, has the given server id at that
 // address.
-func HasMemberAt(list string, number wire.ServerID, server string) bool {
-	at, ok := ServerIDAtAddress(list, server)
-	return ok && at == number
+func HasMemberAt(config string, id wire.ServerID, server string) bool {
+	at, ok := ServerIDAtAddress(config, server)
+	return ok && at == id
 }
 
 // Voters returns the ids of a configuration's voters, in the order of its lines.
-func Voters(list string) (ids []wire.ServerID) {
-	for line := range strings.Lines(list) {
+func Voters(config string) (ids []wire.ServerID) {
+	for line := range strings.Lines(config) {
 		key, value, _ := strings.Cut(line, "=")
 		if id, err := strconv.ParseInt(strings.TrimPrefix(key, "server."), 10, 64); err == nil && strings.Contains(value, ":participant") {
 			ids = append(ids, wire.ServerID(id))
@@ -29,14 +29,14 @@ func Voters(list string) (ids []wire.ServerID) {
 }
 
 // IsSoleVoter reports whether a configuration has no voter other than the given server.
-func IsSoleVoter(list string, id wire.ServerID) bool {
-	return !slices.ContainsFunc(Voters(list), func(voter wire.ServerID) bool { return voter != id })
+func IsSoleVoter(config string, id wire.ServerID) bool {
+	return !slices.ContainsFunc(Voters(config), func(voter wire.ServerID) bool { return voter != id })
 }
 
 // ServerIDAtAddress returns the id of the server that a configuration lists at an address.
-func ServerIDAtAddress(list, server string) (wire.ServerID, bool) {
+func ServerIDAtAddress(config, server string) (wire.ServerID, bool) {
 	address := QuorumAddress(server)
-	for line := range strings.Lines(list) {
+	for line := range strings.Lines(config) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if number, ok := strings.CutPrefix(key, "server."); ok && address != "" && QuorumAddress(value) == address {
 			id, err := strconv.ParseInt(number, 10, 64)

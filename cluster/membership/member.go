@@ -14,9 +14,9 @@ import (
 // majority of them.
 const MaxVoters = 7
 
-// VoterCount returns how many of n servers should vote. The count is odd, because one more voter would enlarge the
+// TargetVoterCount returns how many of n servers should vote. The count is odd, because one more voter would enlarge the
 // quorum without tolerating more failures.
-func VoterCount(n int) int {
+func TargetVoterCount(n int) int {
 	n = min(n, MaxVoters)
 	return n - 1 + n%2
 }
@@ -63,10 +63,12 @@ type Request struct {
 	ID         wire.ServerID             // id of a server that leaves or rejoins
 }
 
-// ConfigIsFinal reports whether the servers that a reconfiguration removed are no longer needed. version is the zxid of
+// ReconfigIsComplete reports whether the servers that a reconfiguration removed are no longer needed. version is the zxid of
 // the reconfiguration, which is final once a later record is committed. Until then, the remaining members may not know
 // that the new configuration is active, and would still need a quorum of the previous one.
-func ConfigIsFinal(version, committed wire.Zxid) bool { return version == 0 || committed > version }
+func ReconfigIsComplete(version, committed wire.Zxid) bool {
+	return version == 0 || committed > version
+}
 
 // Health summarizes the membership for operators.
 type Health struct {

@@ -8,9 +8,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// ImportedID is the cluster id of a server that has only data from a backup or an Apache ZooKeeper. It is also the
+// ImportedClusterID is the cluster id of a server that has only data from a backup or an Apache ZooKeeper. It is also the
 // prefix of the id of every cluster that began with such data.
-const ImportedID = "zookeeper"
+const ImportedClusterID = "zookeeper"
 
 // ClusterID returns the cluster id, or "" while the id on disk is provisional: if the first leader fails before a
 // quorum has it, the others choose another id. It is provisional while the log is empty, or has entries of an epoch
@@ -18,7 +18,7 @@ const ImportedID = "zookeeper"
 func (f LocalState) ClusterID() string {
 	switch {
 	case f.Imported:
-		return ImportedID
+		return ImportedClusterID
 	case f.LastZxid == 0 || f.LastZxid.Epoch() > f.CurrentEpoch:
 		return ""
 	}
@@ -28,8 +28,8 @@ func (f LocalState) ClusterID() string {
 // SameCluster reports whether servers with two cluster ids may belong together. Imported data match a cluster that
 // started from imported data, or that has no id yet.
 func SameCluster(a, b string) bool {
-	began := func(id string) bool { return strings.HasPrefix(id, ImportedID+"-") }
-	return a == "" || b == "" || a == b || a == ImportedID && began(b) || b == ImportedID && began(a)
+	began := func(id string) bool { return strings.HasPrefix(id, ImportedClusterID+"-") }
+	return a == "" || b == "" || a == b || a == ImportedClusterID && began(b) || b == ImportedClusterID && began(a)
 }
 
 // HaveUnrelatedData reports whether this server and the sender of h both have data, and neither history includes the
@@ -39,7 +39,7 @@ func SameCluster(a, b string) bool {
 func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid) bool) bool {
 	switch {
 	// Two servers with imported or restored data are compared by package restore instead.
-	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.ClusterID, ImportedID):
+	case cluster == "", strings.HasPrefix(cluster, ImportedClusterID) && strings.HasPrefix(h.ClusterID, ImportedClusterID):
 		return false
 	case h.ClusterID != "":
 		return h.ClusterID != cluster

@@ -8,7 +8,7 @@
 // Each method of Machine is an event, and returns effects. Perform is the only driver: it turns effects into calls on a
 // Host, which the peer actor and the simulator both implement. An effect that a host does not handle does not compile.
 //
-// Members compare their lineages (peermsg.Lineage) in every link handshake, and by probing the members that they have
+// Members compare their lineages (peermsg.SplitBrainInfo) in every link handshake, and by probing the members that they have
 // no link to and their discovery addresses. CompareLineage decides what follows:
 //
 //   - A server whose log lacks a committed configuration does not lead. This stops an old snapshot of a former sole voter.

@@ -16,7 +16,7 @@ type Host interface {
 	After(delay time.Duration, event func() []Effect)
 
 	// The next methods act on the log. Each performs the Effect of the same name.
-	AwaitLog()
+	FlushLog()
 	ResetEpochs()
 
 	// The next methods act on the elector. Each performs the Effect of the same name.
@@ -36,17 +36,17 @@ type Host interface {
 	Send(zab.Send)
 	Probe(address string)
 	Discover()
-	Leave()
+	CloseLinksAndStop()
 
 	// The next methods report conditions to operators.
-	NeedsOperator(why string)
-	Halt(Halt)
+	ReportUnresolvedDigestMismatch(why string)
+	ReportFenced(ReportFenced)
 	ReportSplitBrain(ReportSplitBrain)
-	BootstrappedWithout([]wire.ServerID)
+	ReportAbsentVoters([]wire.ServerID)
 }
 
-// Perform performs a machine's effects, in order.
-func Perform(m *Machine, h Host, effects []Effect) {
+// PerformEffects performs a machine's effects, in order.
+func PerformEffects(m *Machine, h Host, effects []Effect) {
 	for _, f := range effects {
 		f.perform(m, h)
 	}
@@ -57,8 +57,8 @@ type Effect interface{ perform(*Machine, Host) }
 
 // The effects that a Machine returns.
 type (
-	// AwaitLog waits until the log is durable. The host then passes the state of the disk to the Machine.
-	AwaitLog struct{}
+	// FlushLog waits until the log is durable. The host then passes the state of the disk to the Machine.
+	FlushLog struct{}
 	// DelayElection postpones the next election: after Delay, the log is flushed and the election starts.
 	DelayElection struct{ Delay time.Duration }
 	// ResetEpochs clears the current epoch and the epoch history on disk, so that this server counts as empty again.
@@ -87,7 +87,7 @@ type (
 	// Suspend tells clients that there is no leader.
 	Suspend struct{}
 	// StopReadOnlyRole stops the read-only role, so that a leader or follower can take over the local sessions. The
-	// host then calls ReaderStopped.
+	// host then calls OnReadOnlyRoleStopped.
 	StopReadOnlyRole struct{}
 	// EndReadOnlyMode stops the read-only role, if there is one, without a successor.
 	EndReadOnlyMode struct{}
@@ -103,43 +103,45 @@ type (
 	Probe struct{ Address string }
 	// Discover resolves the discovery addresses. The host then reports the result, even if the lookup fails.
 	Discover struct{}
-	// NeedsOperator reports that the servers' trees differ and no quorum agrees on one, so that an operator must
+	// ReportUnresolvedDigestMismatch reports that the servers' trees differ and no quorum agrees on one, so that an operator must
 	// intervene.
-	NeedsOperator struct{ Reason string }
-	// Halt reports that this server is fenced. JoinRejections are the replies to the queued join requests.
-	Halt struct {
+	ReportUnresolvedDigestMismatch struct{ Reason string }
+	// ReportFenced reports that this server is fenced. JoinRejections are the replies to the queued join requests.
+	ReportFenced struct {
 		Fence
 		JoinRejections []zab.Send
 	}
 	// ReportSplitBrain reports a split brain in which this server is not fenced. Peer is nil once the split brain has
 	// ended.
-	ReportSplitBrain struct{ Peer *peermsg.Lineage }
-	// BootstrappedWithout reports the voters that were unreachable when the ensemble bootstrapped empty.
-	BootstrappedWithout struct{ Voters []wire.ServerID }
-	// Leave closes all peer links and stops the server.
-	Leave struct{}
+	ReportSplitBrain struct{ Peer *peermsg.SplitBrainInfo }
+	// ReportAbsentVoters reports the voters that were unreachable when the ensemble bootstrapped empty.
+	ReportAbsentVoters struct{ Voters []wire.ServerID }
+	// CloseLinksAndStop closes all peer links and stops the server.
+	CloseLinksAndStop struct{}
 )
 
-func (AwaitLog) perform(_ *Machine, h Host)              { h.AwaitLog() }
-func (ResetEpochs) perform(_ *Machine, h Host)           { h.ResetEpochs() }
-func (f StartElection) perform(_ *Machine, h Host)       { h.StartElection(f) }
-func (f ReloadDiskState) perform(_ *Machine, h Host)     { h.ReloadDiskState(f) }
-func (f StartRole) perform(_ *Machine, h Host)           { h.StartRole(f) }
-func (ResignLeadership) perform(_ *Machine, h Host)      { h.ResignLeadership() }
-func (Suspend) perform(_ *Machine, h Host)               { h.Suspend() }
-func (StopReadOnlyRole) perform(_ *Machine, h Host)      { h.StopReadOnlyRole() }
-func (EndReadOnlyMode) perform(_ *Machine, h Host)       { h.EndReadOnlyMode() }
-func (f StopRole) perform(_ *Machine, h Host)            { h.StopRole(f) }
-func (f SuspendCandidacy) perform(m *Machine, h Host)    { h.After(f.Duration, m.ResumeCandidacy) }
-func (f Probe) perform(_ *Machine, h Host)               { h.Probe(f.Address) }
-func (Discover) perform(_ *Machine, h Host)              { h.Discover() }
-func (f NeedsOperator) perform(_ *Machine, h Host)       { h.NeedsOperator(f.Reason) }
-func (f ReportSplitBrain) perform(_ *Machine, h Host)    { h.ReportSplitBrain(f) }
-func (f BootstrappedWithout) perform(_ *Machine, h Host) { h.BootstrappedWithout(f.Voters) }
-func (Leave) perform(_ *Machine, h Host)                 { h.Leave() }
+func (FlushLog) perform(_ *Machine, h Host)           { h.FlushLog() }
+func (ResetEpochs) perform(_ *Machine, h Host)        { h.ResetEpochs() }
+func (f StartElection) perform(_ *Machine, h Host)    { h.StartElection(f) }
+func (f ReloadDiskState) perform(_ *Machine, h Host)  { h.ReloadDiskState(f) }
+func (f StartRole) perform(_ *Machine, h Host)        { h.StartRole(f) }
+func (ResignLeadership) perform(_ *Machine, h Host)   { h.ResignLeadership() }
+func (Suspend) perform(_ *Machine, h Host)            { h.Suspend() }
+func (StopReadOnlyRole) perform(_ *Machine, h Host)   { h.StopReadOnlyRole() }
+func (EndReadOnlyMode) perform(_ *Machine, h Host)    { h.EndReadOnlyMode() }
+func (f StopRole) perform(_ *Machine, h Host)         { h.StopRole(f) }
+func (f SuspendCandidacy) perform(m *Machine, h Host) { h.After(f.Duration, m.ResumeCandidacy) }
+func (f Probe) perform(_ *Machine, h Host)            { h.Probe(f.Address) }
+func (Discover) perform(_ *Machine, h Host)           { h.Discover() }
+func (f ReportUnresolvedDigestMismatch) perform(_ *Machine, h Host) {
+	h.ReportUnresolvedDigestMismatch(f.Reason)
+}
+func (f ReportSplitBrain) perform(_ *Machine, h Host)   { h.ReportSplitBrain(f) }
+func (f ReportAbsentVoters) perform(_ *Machine, h Host) { h.ReportAbsentVoters(f.Voters) }
+func (CloseLinksAndStop) perform(_ *Machine, h Host)    { h.CloseLinksAndStop() }
 
 func (f DelayElection) perform(_ *Machine, h Host) {
-	h.After(f.Delay, func() []Effect { return []Effect{AwaitLog{}} })
+	h.After(f.Delay, func() []Effect { return []Effect{FlushLog{}} })
 }
 
 func (f NextTick) perform(m *Machine, h Host) {
@@ -148,14 +150,14 @@ func (f NextTick) perform(m *Machine, h Host) {
 
 func (f Serve) perform(m *Machine, h Host) {
 	if f.FirstOfProcess {
-		Perform(m, h, m.recordEmptyBootstrap(h.LocalState()))
+		PerformEffects(m, h, m.recordEmptyBootstrap(h.LocalState()))
 	}
 	h.Serve(f)
 }
 
-func (f Halt) perform(_ *Machine, h Host) {
+func (f ReportFenced) perform(_ *Machine, h Host) {
 	for _, answer := range f.JoinRejections {
 		h.Send(answer)
 	}
-	h.Halt(f)
+	h.ReportFenced(f)
 }

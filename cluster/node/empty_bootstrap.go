@@ -27,8 +27,8 @@ func (m *Machine) MayBootstrap() bool { return m.looking && !m.served && m.disk.
 // PeerHasData records that a peer has data with the given cluster id. older is true if those data predate this server's
 // bootstrap, which suggests that this server has lost its own data. The host must tell the elector before it performs
 // the effects.
-func (m *Machine) PeerHasData(ensemble string) (older bool, out []Effect) {
-	older, m.peerClusters[ensemble] = m.disk.PredatedBy(ensemble), true
+func (m *Machine) PeerHasData(clusterID string) (older bool, out []Effect) {
+	older, m.peerClusters[clusterID] = m.disk.IsNewerThanDataOf(clusterID), true
 	if !older || !m.looking {
 		return older, nil
 	}
@@ -40,7 +40,7 @@ func (m *Machine) PeerHasData(ensemble string) (older bool, out []Effect) {
 // whether reads may be served.
 func (m *Machine) checkAgainstPeers() (out []Effect) {
 	for ensemble := range m.peerClusters {
-		if m.disk.PredatedBy(ensemble) && (m.disk.LogIntact || m.disk.CurrentEpoch != 0) {
+		if m.disk.IsNewerThanDataOf(ensemble) && (m.disk.LogIntact || m.disk.CurrentEpoch != 0) {
 			m.disk.ResetEpochs()
 			m.served, out = false, []Effect{ResetEpochs{}}
 		}
@@ -69,5 +69,5 @@ func (m *Machine) reportUnreachable() []Effect {
 	}
 	unreachableAtBootstrap := m.unreachableAtBootstrap
 	m.unreachableAtBootstrap = nil
-	return []Effect{BootstrappedWithout{unreachableAtBootstrap}}
+	return []Effect{ReportAbsentVoters{unreachableAtBootstrap}}
 }

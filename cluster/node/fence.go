@@ -8,8 +8,8 @@ import (
 // Fence says why a server must not serve. Winner describes the other side of a split brain that this server has lost.
 // If Winner is nil, Reason gives the cause.
 type Fence struct {
-	Self   peermsg.Lineage
-	Winner *peermsg.Lineage
+	Self   peermsg.SplitBrainInfo
+	Winner *peermsg.SplitBrainInfo
 	Reason string
 }
 
@@ -30,7 +30,7 @@ func (m *Machine) halt() (out []Effect) {
 	if m.reading {
 		m.reading, out = false, append(out, EndReadOnlyMode{})
 	}
-	h := Halt{Fence: *m.fence}
+	h := ReportFenced{Fence: *m.fence}
 	for _, j := range m.held {
 		h.JoinRejections = append(h.JoinRejections, zab.NotLeaderReply(j.From, j.Info))
 	}

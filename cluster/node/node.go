@@ -21,7 +21,7 @@ type Options struct {
 	SelfManaged   bool          // members are found by discovery
 	JoinOnly      bool          // the server must not lead while it is empty
 	// CompareLineage replaces the function of that name, so that the simulator can plant bugs. It is nil otherwise.
-	CompareLineage func(self, peer peermsg.Lineage) LineageVerdict
+	CompareLineage func(self, peer peermsg.SplitBrainInfo) LineageVerdict
 }
 
 // Machine is the state machine of a server's life cycle. It holds the state that outlives the individual leader and
@@ -84,15 +84,15 @@ func (m *Machine) Stopped() bool { return m.stopped }
 
 func (m *Machine) hasRole() bool { return m.leader != wire.Nobody }
 
-// Flushed starts an election. The driver calls it with the state of the disk once the log is durable.
-func (m *Machine) Flushed(d zab.DiskState) []Effect {
+// OnLogFlushed starts an election. The driver calls it with the state of the disk once the log is durable.
+func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	if m.stopped || m.halted || m.hasRole() {
 		return nil
 	}
 	m.disk, m.looking = d, true
 	out := m.checkAgainstPeers()
 	m.elections++
-	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.History, s.ConfigVersion) {
+	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
 		m.superseded = nil
 	}
 	ineligible := m.needSnapshot || m.yielding || m.listening || m.superseded != nil || m.joinsOnly()
@@ -110,9 +110,9 @@ func (m *Machine) unverified(leader wire.ServerID) bool {
 }
 
 // Elected starts the leader or follower role, unless the result is stale because a later election has started.
-func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
+func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
 	switch {
-	case look != m.elections:
+	case electionID != m.elections:
 		return nil
 	case m.shuttingDown:
 		return m.leave(nil)
@@ -167,7 +167,7 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 		m.diverged = true
 		return append(out, m.suspendCandidacy(), m.restartElection())
 	case o.Halt:
-		return append(out, NeedsOperator{o.Reason})
+		return append(out, ReportUnresolvedDigestMismatch{o.Reason})
 	}
 	return append(out, m.restartElection())
 }
@@ -182,7 +182,7 @@ const (
 // Otherwise a server that cannot succeed would start roles as fast as its disk allows.
 func (m *Machine) restartElection() Effect {
 	if m.failed++; m.failed < 2 {
-		return AwaitLog{}
+		return FlushLog{}
 	}
 	const doublings = 5 // enough doublings to reach maxPause, but too few to overflow
 	return DelayElection{min(minPause<<min(m.failed-2, doublings), maxPause)}

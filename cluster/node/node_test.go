@@ -35,7 +35,7 @@ func (s server) does(got []Effect, want ...Effect) {
 
 // elect runs an election that ends with the given leader.
 func (s server) elect(leader wire.ServerID) []Effect {
-	s.Flushed(whole)
+	s.OnLogFlushed(whole)
 	return s.Elected(s.elections, leader)
 }
 
@@ -43,18 +43,18 @@ func (s server) elect(leader wire.ServerID) []Effect {
 // a role only if it has served them.
 func TestMachine_IgnoresStaleElectionResults(t *testing.T) {
 	s := start(t, 0)
-	s.does(s.Flushed(whole), StartElection{ElectionID: 1, Disk: whole})
-	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 1, Disk: whole})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 2, Disk: whole})
 	s.does(s.Elected(1, other))
 	s.does(s.Elected(2, self), StartRole{Leader: self})
-	s.does(s.Flushed(whole))
+	s.does(s.OnLogFlushed(whole))
 	s.does(s.OnRoleServing(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
 	s.does(s.OnRoleServing(), Serve{})
-	s.does(s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}), ResignLeadership{}, Suspend{}, AwaitLog{})
-	s.does(s.Flushed(whole), StartElection{ElectionID: 3, Disk: whole, Ineligible: true, HasServed: true})
+	s.does(s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}), ResignLeadership{}, Suspend{}, FlushLog{})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 3, Disk: whole, Ineligible: true, HasServed: true})
 	s.Elected(3, other)
-	s.does(s.RoleEnded(zab.RoleEnded{Halt: true, Reason: "no quorum agrees"}), NeedsOperator{"no quorum agrees"})
-	s.does(s.Flushed(whole))
+	s.does(s.RoleEnded(zab.RoleEnded{Halt: true, Reason: "no quorum agrees"}), ReportUnresolvedDigestMismatch{"no quorum agrees"})
+	s.does(s.OnLogFlushed(whole))
 	s.does(s.Elected(3, self), ResignLeadership{})
 }
 
@@ -63,14 +63,14 @@ func TestMachine_IgnoresStaleElectionResults(t *testing.T) {
 func TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
-	s.does(s.RoleEnded(zab.RoleEnded{}), AwaitLog{})
+	s.does(s.RoleEnded(zab.RoleEnded{}), FlushLog{})
 	for pause := range 100 {
 		s.elect(other)
 		s.does(s.RoleEnded(zab.RoleEnded{}), DelayElection{min(minPause<<min(pause, 10), maxPause)})
 	}
 	s.elect(other)
 	s.OnRoleServing()
-	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, AwaitLog{})
+	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, FlushLog{})
 }
 
 // TestStepDown_ResumesCandidacyIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is
@@ -78,17 +78,17 @@ func TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow(t *testing.T) {
 func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
-	s.does(s.Yield(true))
-	s.does(s.Yield(false), StopRole{Handover: true}, SuspendCandidacy{yieldTime})
+	s.does(s.StepDownIfLeader(true))
+	s.does(s.StepDownIfLeader(false), StopRole{Handover: true}, SuspendCandidacy{yieldTime})
 	s.RoleEnded(zab.RoleEnded{})
-	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole, Ineligible: true})
-	s.does(s.ResumeCandidacy(), AwaitLog{})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 2, Disk: whole, Ineligible: true})
+	s.does(s.ResumeCandidacy(), FlushLog{})
 	s.elect(other)
-	s.does(s.Yield(false))
+	s.does(s.StepDownIfLeader(false))
 	s.does(s.StepDown(false), SuspendCandidacy{yieldTime})
 	s.does(s.ResumeCandidacy())
 	s.OnRoleServing()
-	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{yieldTime}, AwaitLog{})
+	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{yieldTime}, FlushLog{})
 }
 
 // TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks: the role ends before the server closes its links, which it does
@@ -98,7 +98,7 @@ func TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks(t *testing.T) {
 	s.elect(other)
 	s.does(s.Shutdown(), StopRole{Handover: true})
 	s.does(s.Fence(Fence{Reason: "too late"}))
-	s.does(s.RoleEnded(zab.RoleEnded{}), Leave{})
+	s.does(s.RoleEnded(zab.RoleEnded{}), CloseLinksAndStop{})
 	s.does(s.Shutdown())
 	s.does(s.elect(self))
 }
@@ -108,16 +108,16 @@ func TestFence_StopsLeadingOrFollowingPermanently(t *testing.T) {
 	s.elect(other)
 	s.does(s.Fence(f), ResignLeadership{}, StopRole{})
 	s.does(s.OnRoleServing())
-	s.does(s.RoleEnded(zab.RoleEnded{}), Halt{Fence: f})
+	s.does(s.RoleEnded(zab.RoleEnded{}), ReportFenced{Fence: f})
 	s.does(s.Fence(f))
-	s.does(s.Flushed(whole))
+	s.does(s.OnLogFlushed(whole))
 }
 
 func TestFence_EndsReadOnlyMode(t *testing.T) {
 	s := start(t, time.Second)
-	s.Flushed(whole)
+	s.OnLogFlushed(whole)
 	s.EnterReadOnly(time.Second)
-	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReadOnlyMode{}, Halt{})
+	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReadOnlyMode{}, ReportFenced{})
 }
 
 // TestEmptyServer_ResetsEpochsIfAPeerHasOlderData: a server with an empty log resets its epochs when it learns that a
@@ -125,7 +125,7 @@ func TestFence_EndsReadOnlyMode(t *testing.T) {
 func TestEmptyServer_ResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	begun := zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true}
 	s := start(t, 0)
-	s.Flushed(begun)
+	s.OnLogFlushed(begun)
 	if older, effects := s.PeerHasData("new"); older || effects != nil {
 		t.Errorf("data of the server's own ensemble counted as older: %v", effects)
 	}
@@ -134,7 +134,7 @@ func TestEmptyServer_ResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	s.Elected(1, self)
 	s.OnRoleServing()
 	s.RoleEnded(zab.RoleEnded{})
-	s.does(s.Flushed(begun), ResetEpochs{}, StartElection{ElectionID: 2, Disk: zab.DiskState{AcceptedEpoch: 1}})
+	s.does(s.OnLogFlushed(begun), ResetEpochs{}, StartElection{ElectionID: 2, Disk: zab.DiskState{AcceptedEpoch: 1}})
 }
 
 // TestJoinRequests_AreQueuedUntilALeaderIsElected: join requests are queued until there is a leader, unless their
@@ -147,29 +147,29 @@ func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 			t.Errorf("%T from server %d: passed on = %t, answer = %+v; want passed on = %t, answered = %t", m, from, p, a, pass, answer)
 		}
 	}
-	first, second := peermsg.JoinID(1<<8), peermsg.JoinID(2<<8)
+	first, second := peermsg.JoinAttemptID(1<<8), peermsg.JoinAttemptID(2<<8)
 	for id := range wire.ServerID(6) {
-		hears(id, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(id, self, first)}, false, false)
+		hears(id, &peermsg.FollowerInfo{JoinAttemptID: peermsg.NewJoinAttemptID(id, self, first)}, false, false)
 	}
-	hears(1, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(1, self, second)}, false, false) // a second join attempt
-	hears(1, &peermsg.Leave{JoinID: peermsg.NewJoinID(1, self, first)}, false, false)         // this Leave ends only the first attempt
-	hears(2, &peermsg.Leave{JoinID: peermsg.NewJoinID(2, self, first)}, false, false)
+	hears(1, &peermsg.FollowerInfo{JoinAttemptID: peermsg.NewJoinAttemptID(1, self, second)}, false, false) // a second join attempt
+	hears(1, &peermsg.Leave{JoinAttemptID: peermsg.NewJoinAttemptID(1, self, first)}, false, false)         // this Leave ends only the first attempt
+	hears(2, &peermsg.Leave{JoinAttemptID: peermsg.NewJoinAttemptID(2, self, first)}, false, false)
 	// This Leave refers to this server's own attempt to join server 5, so 5 stays queued.
-	hears(5, &peermsg.Leave{JoinID: peermsg.NewJoinID(self, 5, second)}, false, false)
+	hears(5, &peermsg.Leave{JoinAttemptID: peermsg.NewJoinAttemptID(self, 5, second)}, false, false)
 	s.PeerDisconnected(3)
 	held := s.elect(self)[0].(StartRole).Joiners
-	if len(held) != 4 || held[0].From != 0 || held[1].From != 4 || held[2].From != 5 || held[3].From != 1 || held[3].Info.JoinID < second {
+	if len(held) != 4 || held[0].From != 0 || held[1].From != 4 || held[2].From != 5 || held[3].From != 1 || held[3].Info.JoinAttemptID < second {
 		t.Errorf("queued join requests = %+v, want the latest ones of servers 0, 4, 5 and 1", held)
 	}
-	hears(2, &peermsg.FollowerInfo{JoinID: 30}, true, false)
+	hears(2, &peermsg.FollowerInfo{JoinAttemptID: 30}, true, false)
 	hears(2, &peermsg.Ack{}, true, false)
 	s.RoleEnded(zab.RoleEnded{})
 	hears(2, &peermsg.Ack{}, false, false)
-	hears(2, &peermsg.FollowerInfo{JoinID: 40}, false, false)
-	if told := s.Fence(Fence{})[1].(Halt).JoinRejections; len(told) != 1 || told[0].To != 2 {
+	hears(2, &peermsg.FollowerInfo{JoinAttemptID: 40}, false, false)
+	if told := s.Fence(Fence{})[1].(ReportFenced).JoinRejections; len(told) != 1 || told[0].To != 2 {
 		t.Errorf("answers = %+v, want one to server 2", told)
 	}
-	hears(2, &peermsg.FollowerInfo{JoinID: 50}, false, true)
+	hears(2, &peermsg.FollowerInfo{JoinAttemptID: 50}, false, true)
 }
 
 // TestReadOnlyMode_NeedsCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost
@@ -180,14 +180,14 @@ func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 		want bool
 	}{
 		"the disk has not been read": {func(server) {}, false},
-		"the disk has been read":     {func(s server) { s.Flushed(whole) }, true},
-		"the data is lost":           {func(s server) { s.Flushed(zab.DiskState{}) }, false},
-		"the data is wrong":          {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}); s.Flushed(whole) }, false},
+		"the disk has been read":     {func(s server) { s.OnLogFlushed(whole) }, true},
+		"the data is lost":           {func(s server) { s.OnLogFlushed(zab.DiskState{}) }, false},
+		"the data is wrong":          {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}); s.OnLogFlushed(whole) }, false},
 		"a term has begun":           {func(s server) { s.elect(other) }, false},
 		"a term is over":             {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{}) }, false},
-		"the disk was read again":    {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{}); s.Flushed(whole) }, true},
-		"nobody serves":              {func(s server) { s.Flushed(whole); s.Fence(Fence{}) }, false},
-		"it serves reads already":    {func(s server) { s.Flushed(whole); s.EnterReadOnly(time.Hour) }, false},
+		"the disk was read again":    {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{}); s.OnLogFlushed(whole) }, true},
+		"nobody serves":              {func(s server) { s.OnLogFlushed(whole); s.Fence(Fence{}) }, false},
+		"it serves reads already":    {func(s server) { s.OnLogFlushed(whole); s.EnterReadOnly(time.Hour) }, false},
 	} {
 		s := start(t, time.Second)
 		if c.do(s); s.EnterReadOnly(time.Second-1) || s.EnterReadOnly(time.Second) != c.want {
@@ -205,20 +205,20 @@ func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 func TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes(t *testing.T) {
 	reading := func() server {
 		s := start(t, time.Second)
-		s.Flushed(whole)
+		s.OnLogFlushed(whole)
 		s.EnterReadOnly(time.Second)
 		s.elect(other)
 		return s
 	}
 	s := reading()
-	s.does(s.RoleEnded(zab.RoleEnded{}), AwaitLog{})
-	s.does(reading().RoleEnded(zab.RoleEnded{NeedSnapshot: true}), EndReadOnlyMode{}, AwaitLog{})
-	s.does(reading().RoleEnded(zab.RoleEnded{Halt: true}), EndReadOnlyMode{}, NeedsOperator{})
+	s.does(s.RoleEnded(zab.RoleEnded{}), FlushLog{})
+	s.does(reading().RoleEnded(zab.RoleEnded{NeedSnapshot: true}), EndReadOnlyMode{}, FlushLog{})
+	s.does(reading().RoleEnded(zab.RoleEnded{Halt: true}), EndReadOnlyMode{}, ReportUnresolvedDigestMismatch{})
 	s = reading()
 	s.does(s.OnRoleServing(), StopReadOnlyRole{})
-	s.does(s.ReaderStopped(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
+	s.does(s.OnReadOnlyRoleStopped(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
 	s = reading()
 	s.OnRoleServing()
-	s.does(s.RoleEnded(zab.RoleEnded{}), EndReadOnlyMode{}, AwaitLog{})
-	s.does(s.ReaderStopped())
+	s.does(s.RoleEnded(zab.RoleEnded{}), EndReadOnlyMode{}, FlushLog{})
+	s.does(s.OnReadOnlyRoleStopped())
 }

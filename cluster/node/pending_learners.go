@@ -11,7 +11,7 @@ import (
 // joiners queues the FollowerInfo messages that arrive before this server has a role.
 type joiners struct {
 	held []PendingLearner
-	join peermsg.JoinID // id of this server's last attempt to join a leader
+	join peermsg.JoinAttemptID // id of this server's last attempt to join a leader
 }
 
 // PendingLearner is a server that asks to follow this one.
@@ -22,8 +22,8 @@ type PendingLearner struct {
 
 // NextJoinID returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because
 // they derive from wall, the Unix time in nanoseconds.
-func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinID {
-	m.join = peermsg.NewJoinID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinID(wall)))
+func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinAttemptID {
+	m.join = peermsg.NewJoinAttemptID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinAttemptID(wall)))
 	return m.join
 }
 
@@ -35,10 +35,10 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 		m.peers[from], m.answered[from] = q, true
 		return false, nil
 	case *peermsg.Leave:
-		if q.JoinID.MatchesDirection(from, m.o.Self) {
+		if q.JoinAttemptID.IsForLearnerAndLeader(from, m.o.Self) {
 			// The sender withdraws its join requests. A Leave in the other direction would only end this server's own
 			// attempt to follow the sender.
-			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinID <= q.JoinID })
+			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinAttemptID <= q.JoinAttemptID })
 		}
 	case *peermsg.FollowerInfo:
 		switch {
@@ -67,8 +67,8 @@ func (m *Machine) PeerDisconnected(peer wire.ServerID) {
 	m.release(peer)
 }
 
-// Notification returns the last notification of a linked server, or nil.
-func (m *Machine) Notification(peer wire.ServerID) *peermsg.Notification { return m.peers[peer] }
+// LastNotification returns the last notification of a linked server, or nil.
+func (m *Machine) LastNotification(peer wire.ServerID) *peermsg.Notification { return m.peers[peer] }
 
 func (m *Machine) release(peer wire.ServerID) {
 	m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == peer })

@@ -26,9 +26,9 @@ func (m *Machine) EnterReadOnly(waited time.Duration) bool {
 	return true
 }
 
-// ReaderStopped handles the end of the read-only role. A waiting leader or follower may now serve, since the read-only
+// OnReadOnlyRoleStopped handles the end of the read-only role. A waiting leader or follower may now serve, since the read-only
 // role no longer uses the local sessions.
-func (m *Machine) ReaderStopped() []Effect {
+func (m *Machine) OnReadOnlyRoleStopped() []Effect {
 	ready := m.ready
 	if m.reader, m.ready = false, false; !ready {
 		return nil

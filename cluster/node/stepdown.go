@@ -5,19 +5,19 @@ import "time"
 // yieldTime is how long a server that has stepped down does not stand for election.
 const yieldTime = 2 * time.Second
 
-// Yield steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. The argument is true
+// StepDownIfLeader steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. The argument is true
 // if there is no other server.
-func (m *Machine) Yield(alone bool) []Effect {
-	if m.leader != m.o.Self || m.shuttingDown || alone {
+func (m *Machine) StepDownIfLeader(standalone bool) []Effect {
+	if m.leader != m.o.Self || m.shuttingDown || standalone {
 		return nil
 	}
 	return []Effect{StopRole{Handover: true}, m.suspendCandidacy()}
 }
 
 // StepDown makes this server ineligible for yieldTime, because another server has requested leadership.
-func (m *Machine) StepDown(alone bool) []Effect {
+func (m *Machine) StepDown(standalone bool) []Effect {
 	if m.leader == m.o.Self {
-		return m.Yield(alone)
+		return m.StepDownIfLeader(standalone)
 	}
 	return []Effect{m.suspendCandidacy()}
 }
@@ -51,5 +51,5 @@ func (m *Machine) leave(out []Effect) []Effect {
 		return out
 	}
 	m.stopped = true
-	return append(out, Leave{})
+	return append(out, CloseLinksAndStop{})
 }

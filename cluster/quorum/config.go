@@ -15,11 +15,11 @@ type Config struct {
 	Groups            Groups // the voters' groups and weights
 	// Next is the incoming configuration during a reconfiguration, otherwise nil. See Quorum.
 	Next *Config
-	// Former holds earlier static configurations whose quorums are still required: see WithFormer.
+	// Former holds earlier static configurations whose quorums are still required: see WithFormerConfigs.
 	Former []Config
-	// Unconfirmed is true if this server may be the only one that knows that the configuration is active. It may then
+	// CommitMayBeUnknown is true if this server may be the only one that knows that the configuration is active. It may then
 	// lead even if it has been removed, because the others may need its longer log.
-	Unconfirmed bool
+	CommitMayBeUnknown bool
 }
 
 // Quorum returns the configuration's quorum rule. It requires a quorum of Next and of each of Former too (joint
@@ -96,8 +96,8 @@ func (b Joint) IsQuorum(votes map[wire.ServerID]bool) bool {
 
 // ParseConfig parses a membership in the form of /zookeeper/config: a line for each server, with its
 // role after the ports, and lines for groups and weights.
-func ParseConfig(list string) (c Config, err error) {
-	for line := range strings.Lines(list) {
+func ParseConfig(text string) (c Config, err error) {
+	for line := range strings.Lines(text) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if IsGroupKey(key) {
 			if err := c.Groups.Set(key, value); err != nil {

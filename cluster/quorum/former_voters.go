@@ -13,8 +13,8 @@ import (
 // could miss committed records. So a server persists the quorum rules that it has used. Until it has served clients
 // under the new rule, it also requires a quorum under each former one.
 
-// WithFormer returns c with Former set to those of the given configurations whose quorums may not intersect c's.
-func (c Config) WithFormer(former []Config) Config {
+// WithFormerConfigs returns c with Former set to those of the given configurations whose quorums may not intersect c's.
+func (c Config) WithFormerConfigs(former []Config) Config {
 	c.Former = nil
 	for _, f := range former {
 		if !QuorumsIntersect(c, f) {
@@ -24,10 +24,10 @@ func (c Config) WithFormer(former []Config) Config {
 	return c
 }
 
-// CountBy returns the configuration by which a server counts votes: c, from its zoo.cfg, plus the former quorum rules
+// WithPersistedRules returns the configuration by which a server counts votes: c, from its zoo.cfg, plus the former quorum rules
 // that must still agree. The argument lists the rules that the server has persisted since it last served clients. The
 // second result is that list with c's rule added, if the list is not empty. The server must persist it before it votes.
-func (c Config) CountBy(used []string) (counted Config, store []string, err error) {
+func (c Config) WithPersistedRules(used []string) (counted Config, store []string, err error) {
 	var former []Config
 	for _, rule := range used {
 		f, err := ParseConfig(rule)
@@ -39,13 +39,13 @@ func (c Config) CountBy(used []string) (counted Config, store []string, err erro
 	if rule := c.QuorumRuleText(); len(used) > 0 && !slices.Contains(used, rule) {
 		used = append(slices.Clip(used), rule)
 	}
-	return c.WithFormer(former), used, nil
+	return c.WithFormerConfigs(former), used, nil
 }
 
-// OtherVoters returns the voters of the most recent quorum rule in used that has a voter other than self, or nil if
+// LastMultiServerVoters returns the voters of the most recent quorum rule in used that has a voter other than self, or nil if
 // there is none. If there is one, the server must not run standalone, because the other voters may still be running
 // (split brain).
-func OtherVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
+func LastMultiServerVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
 	for _, rule := range slices.Backward(used) {
 		c, err := ParseConfig(rule)
 		if err != nil {
@@ -58,24 +58,24 @@ func OtherVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
 	return nil, nil
 }
 
-// WithoutFormer returns c without Former. The former rules can be dropped once a quorum under each of them has the
+// WithoutFormerConfigs returns c without Former. The former rules can be dropped once a quorum under each of them has the
 // leader's history.
-func (c Config) WithoutFormer() Config {
+func (c Config) WithoutFormerConfigs() Config {
 	c.Former = nil
 	return c
 }
 
-// maxCompared is the largest number of voters for which QuorumsIntersect enumerates all subsets.
-const maxCompared = 12
+// maxEnumeratedVoters is the largest number of voters for which QuorumsIntersect enumerates all subsets.
+const maxEnumeratedVoters = 12
 
 // QuorumsIntersect reports whether every quorum of a intersects every quorum of b. With groups and more than
-// maxCompared voters, it conservatively reports true only for identical rules.
+// maxEnumeratedVoters voters, it conservatively reports true only for identical rules.
 func QuorumsIntersect(a, b Config) bool {
 	if !a.Groups.IsHierarchical() && !b.Groups.IsHierarchical() {
 		return intersectByCount(a.Voters, b.Voters)
 	}
 	all := union(a.Voters, b.Voters)
-	if a.QuorumRuleText() == b.QuorumRuleText() || len(all) > maxCompared {
+	if a.QuorumRuleText() == b.QuorumRuleText() || len(all) > maxEnumeratedVoters {
 		return a.QuorumRuleText() == b.QuorumRuleText()
 	}
 	one, other := a.Quorum(), b.Quorum()

@@ -24,7 +24,7 @@ func TestQuorumsIntersect_MatchesBruteForce(t *testing.T) {
 		if got {
 			meet++
 		}
-		if want := !apart(a, b); got != want || QuorumsIntersect(b, a) != want {
+		if want := !haveDisjointQuorums(a, b); got != want || QuorumsIntersect(b, a) != want {
 			t.Fatalf("%+v and %+v: %v, want %v", a, b, got, want)
 		}
 	}
@@ -33,8 +33,8 @@ func TestQuorumsIntersect_MatchesBruteForce(t *testing.T) {
 	}
 }
 
-// apart reports whether two rules have disjoint quorums.
-func apart(a, b Config) bool {
+// haveDisjointQuorums reports whether two rules have disjoint quorums.
+func haveDisjointQuorums(a, b Config) bool {
 	all := union(a.Voters, b.Voters)
 	for set := range 1 << len(all) {
 		in, out := map[wire.ServerID]bool{}, map[wire.ServerID]bool{}
@@ -57,9 +57,9 @@ func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 	for id := range wire.ServerID(40) {
 		many.Voters = append(many.Voters, id)
 	}
-	fewer, weighted := Config{Voters: many.Voters[1:]}, Config{Voters: many.Voters, Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+	fewer, weighted := Config{Voters: many.Voters[1:]}, Config{Voters: many.Voters, Groups: Groups{GroupOf: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for _, id := range many.Voters {
-		weighted.Groups.Of[id] = 1
+		weighted.Groups.GroupOf[id] = 1
 	}
 	if !QuorumsIntersect(many, fewer) || !QuorumsIntersect(weighted, weighted) || QuorumsIntersect(many, weighted) {
 		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", QuorumsIntersect(many, fewer), QuorumsIntersect(weighted, weighted), QuorumsIntersect(many, weighted))
@@ -71,16 +71,16 @@ func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
-	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
-	c := heavy.WithFormer([]Config{same, heavy})
+	heavy.Groups = Groups{GroupOf: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
+	c := heavy.WithFormerConfigs([]Config{same, heavy})
 	alone, two := map[wire.ServerID]bool{1: true}, map[wire.ServerID]bool{1: true, 3: true}
 	if !heavy.Quorum().IsQuorum(alone) || c.Quorum().IsQuorum(alone) || !c.Quorum().IsQuorum(two) {
 		t.Errorf("config = %+v, want the former quorum rule to count besides the new one", c)
 	}
-	if !c.WithoutFormer().Quorum().IsQuorum(alone) {
+	if !c.WithoutFormerConfigs().Quorum().IsQuorum(alone) {
 		t.Error("the former rule still applies after WithoutFormer")
 	}
-	if one := same.WithFormer([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
+	if one := same.WithFormerConfigs([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
 		t.Errorf("Former = %+v, want none, since all majorities intersect", one)
 	}
 }
@@ -90,7 +90,7 @@ func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
-	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
+	heavy.Groups = Groups{GroupOf: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
 	for name, c := range map[string]struct {
 		used, store []string
 		former      int
@@ -100,11 +100,11 @@ func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 		"a new file":         {[]string{same.QuorumRuleText()}, []string{same.QuorumRuleText(), heavy.QuorumRuleText()}, 1},
 		"the new file again": {[]string{same.QuorumRuleText(), heavy.QuorumRuleText()}, []string{same.QuorumRuleText(), heavy.QuorumRuleText()}, 1},
 	} {
-		if counted, store, err := heavy.CountBy(c.used); err != nil || len(counted.Former) != c.former || !slices.Equal(store, c.store) {
+		if counted, store, err := heavy.WithPersistedRules(c.used); err != nil || len(counted.Former) != c.former || !slices.Equal(store, c.store) {
 			t.Errorf("%s: CountBy = %+v, %q, %v; want %d former configurations and %q", name, counted, store, err, c.former, c.store)
 		}
 	}
-	if _, _, err := heavy.CountBy([]string{"group.1=x"}); err == nil {
+	if _, _, err := heavy.WithPersistedRules([]string{"group.1=x"}); err == nil {
 		t.Error("CountBy accepted a malformed rule")
 	}
 }
@@ -114,7 +114,7 @@ func TestConfig_QuorumRuleRoundTripsAsText(t *testing.T) {
 	for range 100 {
 		c := grouped(rnd)
 		got, err := ParseConfig(c.QuorumRuleText())
-		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
+		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.GroupOf, c.Groups.GroupOf) {
 			t.Fatalf("%+v was parsed back as %+v, %v", c, got, err)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 // grouped returns a random configuration with groups, in which some members have no vote or no weight.
 func grouped(rnd *rand.Rand) Config {
-	c := Config{Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+	c := Config{Groups: Groups{GroupOf: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for id := wire.ServerID(1); id <= wire.ServerID(3+rnd.Intn(7)); id++ {
-		c.Groups.Of[id] = int64(rnd.Intn(4))
+		c.Groups.GroupOf[id] = int64(rnd.Intn(4))
 		if rnd.Intn(2) == 0 {
 			c.Groups.Weights[id] = int64(rnd.Intn(4))
 		}
@@ -31,12 +31,12 @@ func TestHierarchy_MatchesBruteForce(t *testing.T) {
 	for range 5000 {
 		c := grouped(rnd)
 		acked := map[wire.ServerID]wire.Zxid{}
-		for id := range c.Groups.Of {
+		for id := range c.Groups.GroupOf {
 			acked[id] = wire.Zxid(rnd.Intn(6))
 		}
 		want := wire.Zxid(0)
 		for z := wire.Zxid(1); z < 6; z++ {
-			if have := reached(acked, z); wins(c, have) {
+			if have := reached(acked, z); isQuorum(c, have) {
 				want = z
 			} else if c.Quorum().IsQuorum(have) {
 				t.Fatalf("%+v: %v count as a quorum, want no quorum", c, have)
@@ -56,11 +56,11 @@ func reached(acked map[wire.ServerID]wire.Zxid, z wire.Zxid) map[wire.ServerID]b
 	return have
 }
 
-// wins implements Apache ZooKeeper's rule: a quorum has more than half of the weight in more than half of the groups
+// isQuorum implements Apache ZooKeeper's rule: a quorum has more than half of the weight in more than half of the groups
 // with nonzero weight.
-func wins(c Config, votes map[wire.ServerID]bool) bool {
+func isQuorum(c Config, votes map[wire.ServerID]bool) bool {
 	total, sum := map[int64]int64{}, map[int64]int64{}
-	for id, g := range c.Groups.Of {
+	for id, g := range c.Groups.GroupOf {
 		total[g] += c.Groups.weight(id)
 		if votes[id] && slices.Contains(c.Voters, id) {
 			sum[g] += c.Groups.weight(id)
@@ -83,7 +83,7 @@ func TestHierarchy_AnyTwoQuorumsIntersect(t *testing.T) {
 	rnd := rand.New(rand.NewSource(2))
 	for range 5000 {
 		c, one, other := grouped(rnd), map[wire.ServerID]bool{}, map[wire.ServerID]bool{}
-		for id := range c.Groups.Of {
+		for id := range c.Groups.GroupOf {
 			one[id] = rnd.Intn(2) == 0
 			other[id] = !one[id]
 		}
@@ -102,7 +102,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 		"group.1=1\ngroup.2=2\nweight.3=5": "group.1=1\ngroup.2=2\nweight.1=1\nweight.2=1\nweight.3=5\n",
 	} {
 		c, err := ParseConfig(servers + lines)
-		if got := c.Groups.String(c.Voters); got != want || err != nil || c.Groups.Check(c.Voters) != nil {
+		if got := c.Groups.String(c.Voters); got != want || err != nil || c.Groups.CheckAllVotersGrouped(c.Voters) != nil {
 			t.Errorf("groups %q format as %q, %v; want %q", lines, got, err, want)
 		}
 	}
@@ -118,7 +118,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 	} {
 		c, err := ParseConfig(servers + lines)
 		if err == nil {
-			err = cmp.Or(c.Groups.Check(c.Voters), c.Groups.CheckQuorumPossible(c.Voters))
+			err = cmp.Or(c.Groups.CheckAllVotersGrouped(c.Voters), c.Groups.CheckQuorumPossible(c.Voters))
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", lines, err, want)

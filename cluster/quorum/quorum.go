@@ -29,7 +29,7 @@ type Quorum interface {
 // If all voters are present, some may have an intact but empty log. Some may also have imported data that no leader has
 // served yet; the others are then new, or have a copy of that data, intact or not. Any other record shows that the
 // ensemble has run before, so that records may have been lost.
-func MayBootstrap(all bool, servers ...peermsg.LogPosition) bool {
+func MayBootstrap(allVotersPresent bool, servers ...peermsg.LogPosition) bool {
 	var imported wire.Zxid // the last zxid of the imported data
 	for _, s := range servers {
 		if !s.LostLog && !s.LogIntact {
@@ -37,7 +37,7 @@ func MayBootstrap(all bool, servers ...peermsg.LogPosition) bool {
 		}
 	}
 	for _, s := range servers {
-		if !all && (s.LogIntact || s.LastZxid != 0) || s.LastZxid > imported {
+		if !allVotersPresent && (s.LogIntact || s.LastZxid != 0) || s.LastZxid > imported {
 			return false
 		}
 	}

@@ -27,10 +27,10 @@ const (
 
 // Policy holds the settings and history that decide whether a server may repair itself at all.
 type Policy struct {
-	Enabled        bool
-	HasPeers       bool
-	TrustEmpty     bool            // trustEmptyServers is set, so the emptied server would vote at once
-	PastRepairAges []time.Duration // how long ago each earlier repair was
+	Enabled           bool
+	HasPeers          bool
+	TrustEmptyServers bool            // trustEmptyServers is set, so the emptied server would vote at once
+	PastRepairAges    []time.Duration // how long ago each earlier repair was
 }
 
 // Refusal is why a server does not repair itself.
@@ -38,15 +38,15 @@ type Refusal int
 
 // The reasons why a server does not repair itself.
 const (
-	NotRefused Refusal = iota
+	Allowed Refusal = iota
 	NoPeers
 	Disabled
-	EmptyLogTrusted
+	TrustEmptyServersSet
 	TooManyRepairs
 )
 
-// Refusal returns why the server must not repair itself, whatever its peers say.
-func (p Policy) Refusal() Refusal {
+// RefusalReason returns why the server must not repair itself, whatever its peers say.
+func (p Policy) RefusalReason() Refusal {
 	recent := 0
 	for _, age := range p.PastRepairAges {
 		if age.Abs() < RepairWindow { // the clock may have been set back
@@ -58,12 +58,12 @@ func (p Policy) Refusal() Refusal {
 		return NoPeers
 	case !p.Enabled:
 		return Disabled
-	case p.TrustEmpty:
-		return EmptyLogTrusted
+	case p.TrustEmptyServers:
+		return TrustEmptyServersSet
 	case recent >= MaxRepairs:
 		return TooManyRepairs
 	}
-	return NotRefused
+	return Allowed
 }
 
 // LocalData is what a server with corrupt files still knows about its data.
@@ -74,8 +74,8 @@ type LocalData struct {
 	Empty         bool      // the log is known to have had no records
 }
 
-// Peer is a peer's answer to a health probe, with its configuration parsed.
-type Peer struct {
+// PeerHealth is a peer's answer to a health probe, with its configuration parsed.
+type PeerHealth struct {
 	peermsg.Health
 	Config quorum.Config
 }
@@ -98,14 +98,14 @@ const (
 	PeersLackWrites
 )
 
-// Decide returns whether the peers' answers allow a repair, and the sorted ids of the healthy peers that count towards
+// DecideRepair returns whether the peers' answers allow a repair, and the sorted ids of the healthy peers that count towards
 // the quorum.
-func Decide(l LocalData, peers []Peer) (v Verdict, healthy []wire.ServerID) {
+func DecideRepair(l LocalData, peers []PeerHealth) (v Verdict, healthy []wire.ServerID) {
 	if l.ClusterID == "" && !l.Empty {
 		return UnknownCluster, nil
 	}
 	votes, foreign, complete := make(map[wire.ServerID]bool), false, false
-	var newest *Peer // the peer with the latest log, and so the latest configuration
+	var newest *PeerHealth // the peer with the latest log, and so the latest configuration
 	for i := range peers {
 		p := &peers[i]
 		switch {
@@ -131,18 +131,18 @@ func Decide(l LocalData, peers []Peer) (v Verdict, healthy []wire.ServerID) {
 	return SafeToRepair, healthy
 }
 
-func (p *Peer) last() wire.Zxid {
-	if len(p.EpochEnds) == 0 {
+func (p *PeerHealth) last() wire.Zxid {
+	if len(p.LastZxidPerEpoch) == 0 {
 		return 0
 	}
-	return p.EpochEnds[0]
+	return p.LastZxidPerEpoch[0]
 }
 
 // has reports whether the peer's history includes z, as far as its log reaches back.
-func (p *Peer) has(z wire.Zxid) bool {
-	i := slices.IndexFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() <= z.Epoch() })
+func (p *PeerHealth) has(z wire.Zxid) bool {
+	i := slices.IndexFunc(p.LastZxidPerEpoch, func(end wire.Zxid) bool { return end.Epoch() <= z.Epoch() })
 	if i < 0 {
 		return p.last() >= z
 	}
-	return p.EpochEnds[i] >= z
+	return p.LastZxidPerEpoch[i] >= z
 }

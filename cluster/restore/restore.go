@@ -24,15 +24,15 @@ const restoredTenure = 1
 // History returns the tenure history of a member that is restored from a backup that ends in the given epoch. A restore
 // ends all sessions, so its tree differs from the live tree at the same zxid. This history diverges from the live one,
 // so no leader mistakes one for the other, even on a server that has copied the data and has no cluster id yet.
-func History(last wire.Epoch) peermsg.History {
-	return peermsg.History{{First: last, Number: restoredTenure}}
+func History(last wire.Epoch) peermsg.EpochHistory {
+	return peermsg.EpochHistory{{First: last, Number: restoredTenure}}
 }
 
 // CheckCompatible returns an error if a restore from backup prevents two servers from linking. replaced has the cluster
 // ids of the data that restores have replaced on this server. If both servers are serving, there is a split brain,
 // which CheckCompatible leaves to fencing.
 func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
-	if !own.Leaderless && !other.Leaderless || own.ClusterID == other.ClusterID && own.ClusterID != node.ImportedID {
+	if !own.Leaderless && !other.Leaderless || own.ClusterID == other.ClusterID && own.ClusterID != node.ImportedClusterID {
 		return nil
 	}
 	ownRestored, otherRestored := own.Restore.ID != "", other.Restore.ID != ""
@@ -127,13 +127,13 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 	has := "has live data"
 	switch {
 	case member.Restore.ID == own.Restore.ID:
-		if id, listed := membership.ServerIDAtAddress(member.Membership, own.ServerLine); listed && member.Imported && member.Leader == "" && id != member.ID {
+		if id, listed := membership.ServerIDAtAddress(member.Membership, own.ServerLine); listed && member.DataImported && member.Leader == "" && id != member.ID {
 			return id, ""
 		}
 		return 0, ""
 	case member.Restore.ID != "":
 		has = "was " + DescribeRestorePoint(member.Restore)
-	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedID):
+	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedClusterID):
 		// No conflict: the member may have received the same backup from its leader.
 		return 0, ""
 	}

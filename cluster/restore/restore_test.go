@@ -24,16 +24,16 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 		replaced   []string
 		want       string // the expected error; "" if the two servers may connect
 	}{
-		"same backup":            {own: hello(1, node.ImportedID, monday, false), other: hello(2, node.ImportedID, monday, false)},
-		"late with same backup":  {own: hello(1, node.ImportedID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"a"}},
-		"empty server":           {own: hello(1, node.ImportedID, monday, false), other: hello(2, "", none, false)},
+		"same backup":            {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, node.ImportedClusterID, monday, false)},
+		"late with same backup":  {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"a"}},
+		"empty server":           {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "", none, false)},
 		"data from the leader":   {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "zookeeper-b", none, false)},
 		"split brain":            {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "a", none, true)},
 		"no restore":             {own: hello(1, "a", none, false), other: hello(2, "b", none, false)},
-		"different backups":      {own: hello(2, node.ImportedID, tuesday, false), other: hello(1, node.ImportedID, monday, false), want: "server 1 was restored from a backup of 2026-01-05T00:00:00.000Z; server 2 was restored from a backup of 2026-01-06"},
-		"other backup is served": {own: hello(1, "zookeeper-b", monday, true), other: hello(2, node.ImportedID, tuesday, false), want: "To keep the data of server 1, restore its backup on server 2"},
-		"seen by live server":    {own: hello(1, "a", none, true), other: hello(2, node.ImportedID, monday, false), want: "server 1 has live data and is serving with a quorum. Nothing is replaced. To keep the data of server 1, undo the restore on server 2"},
-		"restored a second time": {own: hello(1, node.ImportedID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
+		"different backups":      {own: hello(2, node.ImportedClusterID, tuesday, false), other: hello(1, node.ImportedClusterID, monday, false), want: "server 1 was restored from a backup of 2026-01-05T00:00:00.000Z; server 2 was restored from a backup of 2026-01-06"},
+		"other backup is served": {own: hello(1, "zookeeper-b", monday, true), other: hello(2, node.ImportedClusterID, tuesday, false), want: "To keep the data of server 1, restore its backup on server 2"},
+		"seen by live server":    {own: hello(1, "a", none, true), other: hello(2, node.ImportedClusterID, monday, false), want: "server 1 has live data and is serving with a quorum. Nothing is replaced. To keep the data of server 1, undo the restore on server 2"},
+		"restored a second time": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
 	} {
 		err := CheckCompatible(c.own, c.other, c.replaced)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
@@ -44,16 +44,16 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 
 func TestDecideJoin_RestoredServerKeepsItsIDOnlyIfTheEnsembleHasTheSameBackup(t *testing.T) {
 	const list = "server.1=a:2888:3888:participant;2181\nserver.2=b:2888:3888:participant;2181\n"
-	own := peermsg.NodeInfo{ServerLine: "b:2888:3888;2181", Imported: true, Restore: monday}
+	own := peermsg.NodeInfo{ServerLine: "b:2888:3888;2181", DataImported: true, Restore: monday}
 	for name, c := range map[string]struct {
 		member   peermsg.NodeInfo
 		memberID wire.ServerID
 		conflict string
 	}{
-		"same backup":   {member: peermsg.NodeInfo{Imported: true, Restore: monday}, memberID: 2},
+		"same backup":   {member: peermsg.NodeInfo{DataImported: true, Restore: monday}, memberID: 2},
 		"written since": {member: peermsg.NodeInfo{Restore: monday, ClusterID: "zookeeper-b"}},
-		"has a leader":  {member: peermsg.NodeInfo{Imported: true, Restore: monday, Leader: "a:2888"}},
-		"other backup":  {member: peermsg.NodeInfo{Imported: true, Restore: tuesday}, conflict: "server 1 was restored from a backup of 2026-01-06"},
+		"has a leader":  {member: peermsg.NodeInfo{DataImported: true, Restore: monday, Leader: "a:2888"}},
+		"other backup":  {member: peermsg.NodeInfo{DataImported: true, Restore: tuesday}, conflict: "server 1 was restored from a backup of 2026-01-06"},
 		"live":          {member: peermsg.NodeInfo{ClusterID: "a", Leader: "a:2888"}, conflict: "server 1 has live data and is serving with a quorum"},
 	} {
 		c.member.IsMember, c.member.ID, c.member.Membership = true, 1, list

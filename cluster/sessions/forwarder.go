@@ -8,7 +8,7 @@ import (
 
 // Forwarder forwards the session requests of one server's clients to the leader, and matches each reply to its client.
 type Forwarder struct {
-	join    peermsg.JoinID
+	join    peermsg.JoinAttemptID
 	ticket  uint64            // id of the last request
 	admits  map[uint64]*Admit // pending requests to open or resume a session, by request id
 	syncs   map[uint64]any    // pending syncs, by request id
@@ -26,9 +26,9 @@ type Admit struct {
 	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a
 	// local session.
 	PasswordUnverified bool
-	// MissingAfterSync is true if the session is still not in this server's tree after a sync with the leader, so it
+	// NotFoundAfterSync is true if the session is still not in this server's tree after a sync with the leader, so it
 	// cannot be a global session.
-	MissingAfterSync bool
+	NotFoundAfterSync bool
 }
 
 // Other requests that client connections send to the leader, through their own server.
@@ -83,7 +83,7 @@ func (SessionMoved) answer()  {}
 func (AwaitZxid) answer()     {}
 
 // NewForwarder returns the Forwarder for one attempt to join a leader.
-func NewForwarder(join peermsg.JoinID) *Forwarder {
+func NewForwarder(join peermsg.JoinAttemptID) *Forwarder {
 	return &Forwarder{join: join, admits: make(map[uint64]*Admit), syncs: make(map[uint64]any), touched: make(map[wire.SessionID]struct{})}
 }
 
@@ -91,33 +91,33 @@ func NewForwarder(join peermsg.JoinID) *Forwarder {
 func (a *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
 	a.ticket++
 	a.admits[a.ticket] = q
-	return &peermsg.OpenSessionRequest{JoinID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
+	return &peermsg.OpenSessionRequest{JoinAttemptID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
 // Sync returns a request for the leader's last proposed zxid. The leader's reply becomes an AwaitZxid, which hands the
 // argument back to the caller.
-func (a *Forwarder) Sync(waiting any) *peermsg.SyncRequest {
+func (a *Forwarder) Sync(request any) *peermsg.SyncRequest {
 	a.ticket++
-	a.syncs[a.ticket] = waiting
-	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket}
+	a.syncs[a.ticket] = request
+	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.ticket}
 }
 
 // independent is a bit in a sync's request id, set if the connection has no write in flight. Older leaders just echo
 // it.
 const independent = 1 << 63
 
-// IndependentSync is like Sync, for a connection that has no write in flight. The leader need not queue such a sync
+// SyncWithoutPendingWrites is like Sync, for a connection that has no write in flight. The leader need not queue such a sync
 // behind other connections' writes.
-func (a *Forwarder) IndependentSync(waiting any) *peermsg.SyncRequest {
+func (a *Forwarder) SyncWithoutPendingWrites(request any) *peermsg.SyncRequest {
 	a.ticket++
-	a.syncs[a.ticket|independent] = waiting
-	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket | independent}
+	a.syncs[a.ticket|independent] = request
+	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.ticket | independent}
 }
 
-// IsIndependentSync reports whether a sync comes from a connection that has no write in flight.
-func IsIndependentSync(q *peermsg.SyncRequest) bool { return q.RequestID&independent != 0 }
+// HasNoPendingWrites reports whether a sync comes from a connection that has no write in flight.
+func HasNoPendingWrites(q *peermsg.SyncRequest) bool { return q.RequestID&independent != 0 }
 
-// Touch records client activity on a session, for the next TakeTouched.
+// Touch records client activity on a session, for the next TakeTouchedSessions.
 func (a *Forwarder) Touch(id wire.SessionID) {
 	if _, known := a.touched[id]; !known {
 		a.touched[id] = struct{}{}
@@ -125,13 +125,13 @@ func (a *Forwarder) Touch(id wire.SessionID) {
 	}
 }
 
-// TakeTouched returns the message that reports the sessions active since the last call, or nil if there are none. It
-// must be called every ForwardInterval.
-func (a *Forwarder) TakeTouched() *peermsg.TouchSessions {
+// TakeTouchedSessions returns the message that reports the sessions active since the last call, or nil if there are none. It
+// must be called every TouchForwardInterval.
+func (a *Forwarder) TakeTouchedSessions() *peermsg.TouchSessions {
 	if len(a.order) == 0 {
 		return nil
 	}
-	m := &peermsg.TouchSessions{JoinID: a.join, Sessions: a.order}
+	m := &peermsg.TouchSessions{JoinAttemptID: a.join, Sessions: a.order}
 	clear(a.touched)
 	a.order = nil
 	return m
@@ -149,7 +149,7 @@ func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 	switch m := m.(type) {
 	case *peermsg.OpenSessionReply:
 		q := a.admits[m.RequestID]
-		if q == nil || m.JoinID != a.join {
+		if q == nil || m.JoinAttemptID != a.join {
 			return nil
 		}
 		delete(a.admits, m.RequestID)
@@ -159,7 +159,7 @@ func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew}
 	case *peermsg.SyncReply:
 		waiting := a.syncs[m.RequestID]
-		if waiting == nil || m.JoinID != a.join {
+		if waiting == nil || m.JoinAttemptID != a.join {
 			return nil
 		}
 		delete(a.syncs, m.RequestID)

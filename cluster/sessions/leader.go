@@ -32,13 +32,13 @@ type Leader struct {
 
 // Learners are the servers that follow a leader. Package zab's Leader implements this.
 type Learners interface {
-	// Serves reports whether learner id is serving clients, and join identifies its current attempt to follow the
+	// IsServing reports whether learner id is serving clients, and join identifies its current attempt to follow the
 	// leader.
-	Serves(id wire.ServerID, join peermsg.JoinID) bool
+	IsServing(id wire.ServerID, join peermsg.JoinAttemptID) bool
 	// Each calls f for the learners that serve clients.
-	Each(f func(id wire.ServerID, join peermsg.JoinID))
-	// QuorumServes reports whether a quorum of voters is serving.
-	QuorumServes() bool
+	Each(f func(id wire.ServerID, join peermsg.JoinAttemptID))
+	// QuorumIsServing reports whether a quorum of voters is serving.
+	QuorumIsServing() bool
 	// ProposalClusterVersion returns the cluster version of new records, and the members that keep it from being
 	// raised: those that run an older binary, and those that are not serving.
 	ProposalClusterVersion() (supportedVersion uint8, earlier, absent []wire.ServerID)
@@ -57,7 +57,7 @@ type held struct {
 // leader.
 type PendingRequest struct {
 	from  wire.ServerID
-	join  peermsg.JoinID
+	join  peermsg.JoinAttemptID
 	sync  uint64                      // the sender's id for the sync
 	admit *peermsg.OpenSessionRequest // nil for a sync
 }
@@ -96,8 +96,8 @@ func NewLeader(self wire.ServerID, learners Learners) *Leader {
 	return &Leader{self: self, learners: learners}
 }
 
-// HasBegun reports whether the existing sessions have been loaded, so that requests are no longer queued.
-func (l *Leader) HasBegun() bool { return l.table != nil }
+// IsInitialized reports whether the existing sessions have been loaded, so that requests are no longer queued.
+func (l *Leader) IsInitialized() bool { return l.table != nil }
 
 // SessionList contains the sessions that exist when a leader is established.
 type SessionList struct {
@@ -108,13 +108,13 @@ type SessionList struct {
 	WallMillis       int64                     // wall-clock time in milliseconds since 1970
 }
 
-// Begin builds the session table from the existing sessions, and handles the queued events. It registers the learners'
+// Initialize builds the session table from the existing sessions, and handles the queued events. It registers the learners'
 // connections before it handles their messages, so that writes from stale connections are dropped.
-func (l *Leader) Begin(p SessionList, now time.Duration, effects []Effect) []Effect {
+func (l *Leader) Initialize(p SessionList, now time.Duration, effects []Effect) []Effect {
 	l.table = New(p.Epoch, p.Sessions, p.TickInterval, now, TimeoutSlack)
 	l.wall = p.WallMillis - now.Milliseconds()
 	for _, a := range p.AttachedSessions {
-		l.table.RecordAttachment(a, now)
+		l.table.RegisterConnection(a, now)
 	}
 	all := l.held
 	l.held = nil
@@ -142,8 +142,8 @@ func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects
 		return effects
 	}
 	for _, a := range j.AttachedSessions {
-		if g, present := l.table.RecordAttachment(a, now); !present {
-			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinID: j.JoinID, Session: a.Session, Generation: g}})
+		if g, present := l.table.RegisterConnection(a, now); !present {
+			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinAttemptID: j.JoinID, Session: a.Session, Generation: g}})
 		}
 	}
 	return l.RaiseClusterVersion(effects)
@@ -157,18 +157,18 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 	}
 	switch q := m.(type) {
 	case *peermsg.SubmitRequest:
-		if l.serves(from, q.JoinID) {
+		if l.serves(from, q.JoinAttemptID) {
 			q.Requests = l.FilterWrites(q.Requests, now)
 			effects = append(effects, Propose{q})
 		}
 	case *peermsg.OpenSessionRequest:
-		t := &PendingRequest{from: from, join: q.JoinID, admit: q}
+		t := &PendingRequest{from: from, join: q.JoinAttemptID, admit: q}
 		if q.Session != 0 {
 			return append(effects, VerifyLeader{t})
 		}
 		return l.admit(t, now, effects)
 	case *peermsg.SyncRequest:
-		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinID, sync: q.RequestID}})
+		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinAttemptID, sync: q.RequestID}})
 	case *peermsg.TouchSessions:
 		for _, id := range q.Sessions {
 			l.table.Touch(id, now)
@@ -177,8 +177,8 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 	return effects
 }
 
-func (l *Leader) serves(id wire.ServerID, join peermsg.JoinID) bool {
-	return id == l.self || l.learners.Serves(id, join)
+func (l *Leader) serves(id wire.ServerID, join peermsg.JoinAttemptID) bool {
+	return id == l.self || l.learners.IsServing(id, join)
 }
 
 // FilterWrites returns the writes that may be proposed, reusing the slice. It drops writes from a superseded
@@ -199,7 +199,7 @@ func (l *Leader) OnLeaderVerified(t *PendingRequest, z wire.Zxid, now time.Durat
 	if t.admit != nil {
 		return l.admit(t, now, effects)
 	}
-	return append(effects, Send{t.from, &peermsg.SyncReply{JoinID: t.join, RequestID: t.sync, Zxid: z}})
+	return append(effects, Send{t.from, &peermsg.SyncReply{JoinAttemptID: t.join, RequestID: t.sync, Zxid: z}})
 }
 
 // admit attaches a connection to a new or an existing session. For an existing session, it tells the other servers to
@@ -211,7 +211,7 @@ func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) [
 	}
 	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wall+now.Milliseconds())
 	fresh := q.Session == 0
-	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
+	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinAttemptID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
 	switch {
 	case id == 0:
 		return effects
@@ -220,14 +220,14 @@ func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) [
 		if l.Password != nil {
 			password = l.Password(id)
 		}
-		create := NewRequest(id, g, &wire.CreateSession{Timeout: q.Timeout, Password: password})
+		create := NewInternalRecord(id, g, &wire.CreateSession{Timeout: q.Timeout, Password: password})
 		return append(effects, Propose{&peermsg.SubmitRequest{Requests: []schema.Record{create}}})
 	case t.from != l.self:
 		effects = append(effects, Send{l.self, &peermsg.SessionMovedNotice{Session: id, Generation: g}})
 	}
-	l.learners.Each(func(peer wire.ServerID, join peermsg.JoinID) {
+	l.learners.Each(func(peer wire.ServerID, join peermsg.JoinAttemptID) {
 		if peer != t.from {
-			effects = append(effects, Send{peer, &peermsg.SessionMovedNotice{JoinID: join, Session: id, Generation: g}})
+			effects = append(effects, Send{peer, &peermsg.SessionMovedNotice{JoinAttemptID: join, Session: id, Generation: g}})
 		}
 	})
 	return effects
@@ -258,7 +258,7 @@ func (l *Leader) Touch(id wire.SessionID, now time.Duration) {
 // Tick advances the clock and returns the expired sessions. No session expires while no quorum is serving, because its
 // client may be connected to one of the missing servers.
 func (l *Leader) Tick(now time.Duration) []wire.SessionID {
-	if l.table == nil || !l.learners.QuorumServes() {
+	if l.table == nil || !l.learners.QuorumIsServing() {
 		return nil
 	}
 	return l.table.Tick(now)
@@ -270,7 +270,7 @@ func (l *Leader) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]i
 	if l.table == nil {
 		return nil
 	}
-	return l.table.ends(now, wall)
+	return l.table.expiryTimes(now, wall)
 }
 
 // Expire ends session id or, if id is 0, all sessions whose timeout is at most the given duration. Test servers use it
@@ -287,17 +287,17 @@ func (l *Leader) Expire(id wire.SessionID, by, tick time.Duration) []wire.Sessio
 	return nil
 }
 
-// Close returns the records that close expired sessions.
-func Close(over []wire.SessionID) []schema.Record {
-	requests := make([]schema.Record, len(over))
-	for i, id := range over {
-		requests[i] = NewRequest(id, 0, &wire.CloseSession{})
+// CloseSessionRecords returns the records that close expired sessions.
+func CloseSessionRecords(expired []wire.SessionID) []schema.Record {
+	requests := make([]schema.Record, len(expired))
+	for i, id := range expired {
+		requests[i] = NewInternalRecord(id, 0, &wire.CloseSession{})
 	}
 	return requests
 }
 
-// NewRequest returns a record for a request that no client has sent.
-func NewRequest(id wire.SessionID, g schema.SessionGeneration, q wire.Request) schema.Record {
+// NewInternalRecord returns a record for a request that no client has sent.
+func NewInternalRecord(id wire.SessionID, g schema.SessionGeneration, q wire.Request) schema.Record {
 	var e wire.Encoder
 	e.EncodeRequest(q)
 	return schema.Record{Op: q.Op(), Session: id, SessionGeneration: g, Body: e.Bytes(), Request: q}
@@ -306,13 +306,13 @@ func NewRequest(id wire.SessionID, g schema.SessionGeneration, q wire.Request) s
 // TouchInterval returns the minimum interval at which a session's activity is reported to the leader.
 func TouchInterval(timeout time.Duration) time.Duration { return min(timeout/8, 500*time.Millisecond) }
 
-// ForwardInterval is how often a follower sends the leader its list of active sessions.
-const ForwardInterval = 100 * time.Millisecond
+// TouchForwardInterval is how often a follower sends the leader its list of active sessions.
+const TouchForwardInterval = 100 * time.Millisecond
 
 // TimeoutSlack returns the grace period that the leader adds to a session's timeout, because reports of client activity
 // reach it with a delay.
 func TimeoutSlack(timeout time.Duration) time.Duration {
-	return TouchInterval(timeout) + 2*ForwardInterval
+	return TouchInterval(timeout) + 2*TouchForwardInterval
 }
 
 // maxSlack is the largest value of TimeoutSlack.

@@ -13,17 +13,19 @@ import (
 
 // learners is a fake Learners that holds the serving learners and their join ids.
 type learners struct {
-	joins  map[wire.ServerID]peermsg.JoinID
+	joins  map[wire.ServerID]peermsg.JoinAttemptID
 	backed bool
 }
 
-func (l learners) Serves(id wire.ServerID, join peermsg.JoinID) bool { return l.joins[id] == join }
-func (learners) AppliedClusterVersion() uint8                        { return 0 }
+func (l learners) IsServing(id wire.ServerID, join peermsg.JoinAttemptID) bool {
+	return l.joins[id] == join
+}
+func (learners) AppliedClusterVersion() uint8 { return 0 }
 func (learners) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerID) {
 	return 0, nil, nil
 }
-func (l learners) QuorumServes() bool { return l.backed }
-func (l learners) Each(f func(wire.ServerID, peermsg.JoinID)) {
+func (l learners) QuorumIsServing() bool { return l.backed }
+func (l learners) Each(f func(wire.ServerID, peermsg.JoinAttemptID)) {
 	for id := range wire.ServerID(10) {
 		if join := l.joins[id]; join != 0 {
 			f(id, join)
@@ -31,10 +33,10 @@ func (l learners) Each(f func(wire.ServerID, peermsg.JoinID)) {
 	}
 }
 
-// begun returns the session manager of server 1, which leads servers 2 and 3, ready for requests.
-func begun(backed bool, existing map[wire.SessionID]int32) *Leader {
-	l := NewLeader(1, learners{map[wire.ServerID]peermsg.JoinID{2: 20, 3: 30}, backed})
-	l.Begin(SessionList{Epoch: 1, Sessions: existing, TickInterval: 100 * time.Millisecond}, 0, nil)
+// initializedLeader returns the session manager of server 1, which leads servers 2 and 3, ready for requests.
+func initializedLeader(backed bool, existing map[wire.SessionID]int32) *Leader {
+	l := NewLeader(1, learners{map[wire.ServerID]peermsg.JoinAttemptID{2: 20, 3: 30}, backed})
+	l.Initialize(SessionList{Epoch: 1, Sessions: existing, TickInterval: 100 * time.Millisecond}, 0, nil)
 	return l
 }
 
@@ -54,14 +56,14 @@ func check(t *testing.T, what string, got []Effect, want ...Effect) {
 // TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came in startup keep their order, and the
 // learners' connections are noted first.
 func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
-	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinID{2: 20}})
-	first := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 5, Cxid: 1}}}
-	left := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 4, Cxid: 2}}}
-	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinID: 20, RequestID: 9}, left} {
+	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinAttemptID{2: 20}})
+	first := &peermsg.SubmitRequest{JoinAttemptID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 5, Cxid: 1}}}
+	left := &peermsg.SubmitRequest{JoinAttemptID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 4, Cxid: 2}}}
+	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinAttemptID: 20, RequestID: 9}, left} {
 		check(t, "early", l.Received(2, m, 0, nil))
 	}
 	check(t, "early", l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
-	check(t, "then", l.Begin(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
+	check(t, "then", l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
 		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, sync: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
 		t.Errorf("%d writes of the current connection and %d of an earlier one passed, want 1 and 0", len(first.Requests), len(left.Requests))
@@ -71,23 +73,23 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 // TestLeader_ResumingASessionNeedsAQuorum: a quorum must verify the leader before it resumes a session, because the
 // client may come from a newer leader.
 func TestLeader_ResumingASessionNeedsAQuorum(t *testing.T) {
-	l := begun(true, map[wire.SessionID]int32{7: 4000})
-	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7, Timeout: 4000}
+	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
+	ask := &peermsg.OpenSessionRequest{JoinAttemptID: 20, RequestID: 5, Session: 7, Timeout: 4000}
 	asked := l.Received(2, ask, 0, nil)
 	ticket := &PendingRequest{from: 2, join: 20, admit: ask}
 	check(t, "at first", asked, VerifyLeader{ticket})
 	const g = 1<<32 + 1
 	check(t, "once a quorum has confirmed the leader", l.OnLeaderVerified(ticket, 0, 0, nil),
-		Send{2, &peermsg.OpenSessionReply{JoinID: 20, RequestID: 5, Session: 7, Generation: g}},
+		Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5, Session: 7, Generation: g}},
 		Send{1, &peermsg.SessionMovedNotice{Session: 7, Generation: g}},
-		Send{3, &peermsg.SessionMovedNotice{JoinID: 30, Session: 7, Generation: g}})
+		Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 30, Session: 7, Generation: g}})
 }
 
 // TestLeader_IgnoresEarlierJoinAttempt: requests that a learner sent before it joined again get no answer.
 func TestLeader_IgnoresEarlierJoinAttempt(t *testing.T) {
-	l := begun(true, nil)
-	check(t, "an admission", l.Received(2, &peermsg.OpenSessionRequest{JoinID: 19, Timeout: 4000}, 0, nil))
-	check(t, "a write", l.Received(2, &peermsg.SubmitRequest{JoinID: 19, Requests: make([]schema.Record, 1)}, 0, nil))
+	l := initializedLeader(true, nil)
+	check(t, "an admission", l.Received(2, &peermsg.OpenSessionRequest{JoinAttemptID: 19, Timeout: 4000}, 0, nil))
+	check(t, "a write", l.Received(2, &peermsg.SubmitRequest{JoinAttemptID: 19, Requests: make([]schema.Record, 1)}, 0, nil))
 	if got := l.Received(1, &peermsg.OpenSessionRequest{Timeout: 4000}, 0, nil); len(got) != 2 {
 		t.Errorf("effects for the leader's own client = %+v, want two", got)
 	}
@@ -96,17 +98,17 @@ func TestLeader_IgnoresEarlierJoinAttempt(t *testing.T) {
 // TestLeader_RefusesToResumeEndedSession: the leader knows that a session has ended, even if the server that asks does
 // not.
 func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
-	l := begun(true, map[wire.SessionID]int32{7: 4000})
-	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7}
+	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
+	ask := &peermsg.OpenSessionRequest{JoinAttemptID: 20, RequestID: 5, Session: 7}
 	l.FilterWrites([]schema.Record{{Op: wire.OpCloseSession, Session: 7}}, 0)
-	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinID: 20, RequestID: 5}})
+	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5}})
 }
 
 // TestLeader_ExpiresNothingWithoutAQuorum: no session expires while no quorum is serving, because its client may be
 // unable to reconnect.
 func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 	for _, backed := range []bool{true, false} {
-		l, over := begun(backed, map[wire.SessionID]int32{7: 4000}), 0
+		l, over := initializedLeader(backed, map[wire.SessionID]int32{7: 4000}), 0
 		for now := time.Duration(0); now < 10*time.Second; now += 100 * time.Millisecond {
 			over += len(l.Tick(now))
 		}
@@ -134,23 +136,23 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 		m    peermsg.PeerMessage
 		want Answer
 	}{
-		{"of an earlier term", &peermsg.SyncReply{JoinID: 19, RequestID: sync.RequestID, Zxid: 3}, nil},
-		{"a sync", &peermsg.SyncReply{JoinID: 20, RequestID: sync.RequestID, Zxid: 3}, AwaitZxid{"sync", 3}},
-		{"the same again", &peermsg.SyncReply{JoinID: 20, RequestID: sync.RequestID, Zxid: 3}, nil},
-		{"a session that has ended", &peermsg.OpenSessionReply{JoinID: 20, RequestID: admit.RequestID}, RefuseSession{4}},
-		{"a session that has moved", &peermsg.SessionMovedNotice{JoinID: 20, Session: 7, Generation: 9}, SessionMoved{7, 9}},
+		{"of an earlier term", &peermsg.SyncReply{JoinAttemptID: 19, RequestID: sync.RequestID, Zxid: 3}, nil},
+		{"a sync", &peermsg.SyncReply{JoinAttemptID: 20, RequestID: sync.RequestID, Zxid: 3}, AwaitZxid{"sync", 3}},
+		{"the same again", &peermsg.SyncReply{JoinAttemptID: 20, RequestID: sync.RequestID, Zxid: 3}, nil},
+		{"a session that has ended", &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: admit.RequestID}, RefuseSession{4}},
+		{"a session that has moved", &peermsg.SessionMovedNotice{JoinAttemptID: 20, Session: 7, Generation: 9}, SessionMoved{7, 9}},
 	} {
 		if got := a.Received(c.m); got != c.want {
 			t.Errorf("%s: answer = %+v, want %+v", c.name, got, c.want)
 		}
 	}
-	if a.End(); a.Received(&peermsg.SyncReply{JoinID: 20, RequestID: later.RequestID}) != nil {
+	if a.End(); a.Received(&peermsg.SyncReply{JoinAttemptID: 20, RequestID: later.RequestID}) != nil {
 		t.Error("a reply was accepted after End")
 	}
 	a.Touch(8)
 	a.Touch(6)
 	a.Touch(8)
-	if m := a.TakeTouched(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouched() != nil {
+	if m := a.TakeTouchedSessions(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinAttemptID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouchedSessions() != nil {
 		t.Errorf("TakeTouched() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }
@@ -160,7 +162,7 @@ func TestLeader_ExpiryTimesCountFromLastTouch(t *testing.T) {
 	if ends := NewLeader(1, learners{}).ExpiryTimes(0, 0); ends != nil {
 		t.Errorf("ExpiryTimes before Begin = %v, want nil", ends)
 	}
-	l := begun(true, map[wire.SessionID]int32{7: 4000, 8: 4000})
+	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000, 8: 4000})
 	l.Touch(8, time.Second)
 	ends := l.ExpiryTimes(time.Second, 50_000)
 	if len(ends) != 2 || ends[8]-ends[7] != 1000 || ends[7] < 50_000+3000 || ends[7] > 50_000+3000+TimeoutSlack(4*time.Second).Milliseconds()+100 {

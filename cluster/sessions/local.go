@@ -10,7 +10,7 @@ import (
 )
 
 // Local holds a server's local sessions (ZooKeeper's localSessionsEnabled). The leader does not know them: the server
-// itself attaches their connections and expires them. Only their writes go to the leader, with schema.FlagLocal.
+// itself attaches their connections and expires them. Only their writes go to the leader, with schema.FlagLocalSession.
 //
 // Creating an ephemeral znode requires a global session. Such a write comes without the flag, and FilterWrites upgrades
 // the session by inserting a CreateSession with the same id before it.
@@ -37,14 +37,14 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 
 // Admit attaches a connection to a local session, creating one if the client asks for a new session and new sessions
 // are to be local. It returns nil if the request must go to the leader.
-func (l *Local) Admit(q *Admit, keep bool, now time.Duration) Answer {
+func (l *Local) Admit(q *Admit, createLocal bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
 		l.forget(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
-	} else if upgrading && q.MissingAfterSync && bytes.Equal(s.Password, q.Password) {
+	} else if upgrading && q.NotFoundAfterSync && bytes.Equal(s.Password, q.Password) {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
 	}
-	if q.PasswordUnverified || q.Session == 0 && keep {
+	if q.PasswordUnverified || q.Session == 0 && createLocal {
 		return l.LocalTable.Admit(q, now)
 	}
 	return nil
@@ -77,11 +77,11 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 	for i := range requests {
 		d := &requests[i]
 		s, known := l.known[d.Session]
-		local := d.Flags&schema.FlagLocal != 0
+		local := d.Flags&schema.FlagLocalSession != 0
 		switch {
 		case !known && local: // drop the write: the session has ended, or another connection has made it global
 		// Drop the write: a newer connection owns the session.
-		case known && d.SessionGeneration < l.table.present[d.Session]:
+		case known && d.SessionGeneration < l.table.generations[d.Session]:
 		case known && !local:
 			// The remaining requests belong to the same session, since they come from one connection.
 			rest := requests[i:]
@@ -91,7 +91,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 				delete(l.known, d.Session)
 				l.upgrading[d.Session] = s
 			}
-			create := NewRequest(d.Session, d.SessionGeneration, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
+			create := NewInternalRecord(d.Session, d.SessionGeneration, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
 			return append(append(slices.Clip(passed), create), rest...)
 		case known && d.Op == wire.OpCloseSession:
 			l.forget(d.Session)
@@ -105,9 +105,9 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 	return passed
 }
 
-// Committed marks as global the local sessions whose upgrade these records commit. From then on, only the leader
+// OnCommitted marks as global the local sessions whose upgrade these records commit. From then on, only the leader
 // expires those sessions.
-func (l *Local) Committed(records []schema.Record) {
+func (l *Local) OnCommitted(records []schema.Record) {
 	for i := range records {
 		if len(l.upgrading) == 0 {
 			return
@@ -141,7 +141,7 @@ func (l *Local) forget(id wire.SessionID) {
 // ExpiryTimes returns when each local session expires if its client stays silent, in Unix milliseconds. A paused
 // session has its full timeout left.
 func (l *Local) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]int64 {
-	ends := l.table.ends(now, wall)
+	ends := l.table.expiryTimes(now, wall)
 	for id, s := range l.known {
 		if _, runs := ends[id]; !runs {
 			ends[id] = wall + int64(s.Timeout)
@@ -153,10 +153,10 @@ func (l *Local) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]in
 	return ends
 }
 
-// ends returns when the sessions expire if their clients stay silent, in milliseconds since 1970.
-func (t *Table) ends(now time.Duration, wall int64) map[wire.SessionID]int64 {
+// expiryTimes returns when the sessions expire if their clients stay silent, in milliseconds since 1970.
+func (t *Table) expiryTimes(now time.Duration, wall int64) map[wire.SessionID]int64 {
 	ends := make(map[wire.SessionID]int64)
-	t.tracker.EachRemaining(now, func(id wire.SessionID, left time.Duration) { ends[id] = wall + left.Milliseconds() })
+	t.tracker.EachTimeToExpiry(now, func(id wire.SessionID, left time.Duration) { ends[id] = wall + left.Milliseconds() })
 	return ends
 }
 
@@ -168,7 +168,7 @@ func (t *Table) upgrade(d *schema.Record, now time.Duration) bool {
 	if err != nil || !ok || t.tracker.Has(d.Session) {
 		return false
 	}
-	t.present[d.Session] = d.SessionGeneration
+	t.generations[d.Session] = d.SessionGeneration
 	t.track(d.Session, q.Timeout, now)
 	return true
 }

@@ -37,7 +37,9 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	request := func(a Attach, x wire.Xid, op wire.OpCode, f schema.RecordFlags) schema.Record {
 		return schema.Record{Op: op, Session: id, SessionGeneration: a.Generation, Cxid: x, Flags: f}
 	}
-	local := func(a Attach, x wire.Xid) schema.Record { return request(a, x, wire.OpSetData, schema.FlagLocal) }
+	local := func(a Attach, x wire.Xid) schema.Record {
+		return request(a, x, wire.OpSetData, schema.FlagLocalSession)
+	}
 	pass := func(what string, want []schema.Record, requests ...schema.Record) {
 		t.Helper()
 		if got := l.FilterWrites(requests); len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) {
@@ -50,7 +52,7 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	if l.Len() != 1 || !l.Touch(id, 0) {
 		t.Fatal("the local session no longer exists")
 	}
-	create := NewRequest(id, second.Generation, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
+	create := NewInternalRecord(id, second.Generation, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
 	ephemeral := request(second, 3, wire.OpCreate, 0)
 	pass("an ephemeral between writes", []schema.Record{local(second, 2), create, ephemeral, request(second, 4, wire.OpSetData, 0)},
 		local(second, 2), ephemeral, request(second, 4, wire.OpSetData, 0))
@@ -61,22 +63,22 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	pass("another write of an earlier connection", nil, local(first, 2))
 	third := admit(&Admit{Password: []byte("b")}, true)
 	id = third.Session
-	pass("a close", []schema.Record{local(third, 1)}, local(third, 1), request(third, 2, wire.OpCloseSession, schema.FlagLocal))
+	pass("a close", []schema.Record{local(third, 1)}, local(third, 1), request(third, 2, wire.OpCloseSession, schema.FlagLocalSession))
 	admit(&Admit{Password: []byte("c")}, true)
 	for now := time.Duration(0); now < 3*time.Second; now += 100 * time.Millisecond {
 		l.Tick(now)
 	}
-	if l.Len() != 0 || len(l.table.present) != 0 {
-		t.Errorf("%d sessions and %d connections are left, want none", l.Len(), len(l.table.present))
+	if l.Len() != 0 || len(l.table.generations) != 0 {
+		t.Errorf("%d sessions and %d connections are left, want none", l.Len(), len(l.table.generations))
 	}
 }
 
 // TestLeader_LocalSessionBecomesGlobal: once a local session is upgraded, the leader expires it, and other servers can
 // resume it.
 func TestLeader_LocalSessionBecomesGlobal(t *testing.T) {
-	l := begun(true, map[wire.SessionID]int32{8: 4000})
+	l := initializedLeader(true, map[wire.SessionID]int32{8: 4000})
 	upgrade := func(id wire.SessionID) int {
-		create := NewRequest(id, 2, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
+		create := NewInternalRecord(id, 2, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
 		create.Request = nil // a forwarded record is not decoded
 		return len(l.FilterWrites([]schema.Record{create, {Op: wire.OpCreate, Session: id, SessionGeneration: 2}}, 0))
 	}

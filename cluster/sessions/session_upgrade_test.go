@@ -27,13 +27,13 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 	give(a)
 	for name, q := range map[string]*Admit{
 		"the tree has not been asked again": {Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true},
-		"with another password":             {Session: id, TimeoutMillis: 1000, Password: []byte("b"), PasswordUnverified: true, MissingAfterSync: true},
+		"with another password":             {Session: id, TimeoutMillis: 1000, Password: []byte("b"), PasswordUnverified: true, NotFoundAfterSync: true},
 	} {
 		if got := l.Admit(q, true, 0); got != (RefuseSession{}) {
 			t.Errorf("%s: answer = %+v, want RefuseSession", name, got)
 		}
 	}
-	back := &Admit{Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
+	back := &Admit{Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
 	b, ok := l.Admit(back, true, 0).(Attach)
 	if !ok || b.Session != id || b.Generation <= a.Generation || !l.Touch(id, 0) {
 		t.Fatalf("the client could not resume its session: %+v", b)
@@ -54,8 +54,8 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 func TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
-	l.Committed(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}}))
-	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
+	l.OnCommitted(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}}))
+	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
 	if got := l.Admit(back, true, time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
 		t.Errorf("after the upgrade: answer = %+v with %d upgrading sessions, want RefuseSession and none", got, len(l.upgrading))
 	}
@@ -67,7 +67,7 @@ func TestLocal_SessionClosedDuringUpgradeStaysClosed(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
 	l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}, {Op: wire.OpCloseSession, Session: a.Session, SessionGeneration: a.Generation}})
-	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
+	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
 	if got, attached := l.Admit(back, true, 0).(Attach); attached {
 		t.Errorf("the closed session was attached again: %+v", got)
 	}

@@ -34,15 +34,15 @@ type Table struct {
 	slack   func(timeout time.Duration) time.Duration
 	// Invariant: the generation recorded for a session never decreases, and writes with a lower generation are
 	// rejected.
-	present map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
-	last    schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
-	next    map[uint8]wire.SessionID                    // the next session id for each server id byte
+	generations map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
+	last        schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
+	next        map[uint8]wire.SessionID                    // the next session id for each server id byte
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
 // called every tick. slack returns the grace period to add to a timeout: see TimeoutSlack.
 func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duration, slack func(time.Duration) time.Duration) *Table {
-	t := &Table{tracker: expiry.NewTracker(tick, now), slack: slack, present: make(map[wire.SessionID]schema.SessionGeneration),
+	t := &Table{tracker: expiry.NewTracker(tick, now), slack: slack, generations: make(map[wire.SessionID]schema.SessionGeneration),
 		next: make(map[uint8]wire.SessionID)}
 	t.EnterEpoch(e)
 	for id, timeout := range existing {
@@ -61,16 +61,16 @@ func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	t.tracker.Add(id, timeout+t.slack(timeout), now)
 }
 
-// RecordAttachment records a connection that a server already has. If a newer connection owns the session, it returns
+// RegisterConnection records a connection that a server already has. If a newer connection owns the session, it returns
 // that connection's generation and false.
-func (t *Table) RecordAttachment(a peermsg.AttachedSession, now time.Duration) (schema.SessionGeneration, bool) {
-	switch have := t.present[a.Session]; {
+func (t *Table) RegisterConnection(a peermsg.AttachedSession, now time.Duration) (schema.SessionGeneration, bool) {
+	switch have := t.generations[a.Session]; {
 	case have > a.Generation:
 		return have, false
 	case !t.tracker.Has(a.Session):
 		return a.Generation, true // the session has ended; the server will learn that from the log
 	}
-	t.present[a.Session] = a.Generation
+	t.generations[a.Session] = a.Generation
 	if a.Timeout > 0 {
 		t.track(a.Session, a.Timeout, now)
 	}
@@ -85,17 +85,17 @@ func (t *Table) Admit(at wire.ServerID, id wire.SessionID, timeout int32, now ti
 	}
 	t.last++
 	if id == 0 {
-		id = t.fresh(at, wall)
+		id = t.newSessionID(at, wall)
 	}
-	t.present[id] = t.last
+	t.generations[id] = t.last
 	t.track(id, timeout, now)
 	return id, t.last
 }
 
-// fresh returns a new session id: the low byte of the server id, 40 bits of milliseconds, and a counter. The counter is
+// newSessionID returns a new session id: the low byte of the server id, 40 bits of milliseconds, and a counter. The counter is
 // seeded from the epoch, so that ids differ from earlier leaders' even with clock skew. Servers whose ids have the same
 // low byte share a counter, and so never get the same session id.
-func (t *Table) fresh(at wire.ServerID, wall int64) wire.SessionID {
+func (t *Table) newSessionID(at wire.ServerID, wall int64) wire.SessionID {
 	top := topByte(at)
 	id, started := t.next[top]
 	if !started {
@@ -115,12 +115,12 @@ func topByte(at wire.ServerID) uint8 { return min(uint8(at), 254) }
 // AllowWrite reports whether a write may be proposed, which is so unless a newer connection owns its session. If the
 // write closes the session, the session is removed from the table.
 func (t *Table) AllowWrite(d *schema.Record) bool {
-	if d.SessionGeneration < t.present[d.Session] {
+	if d.SessionGeneration < t.generations[d.Session] {
 		return false
 	}
 	if d.Op == wire.OpCloseSession {
 		t.tracker.Remove(d.Session)
-		delete(t.present, d.Session)
+		delete(t.generations, d.Session)
 	}
 	return true
 }
@@ -148,7 +148,7 @@ func (t *Table) End(id wire.SessionID) bool {
 // forget removes the connections of sessions that have ended, and returns these sessions.
 func (t *Table) forget(ended []wire.SessionID) []wire.SessionID {
 	for _, id := range ended {
-		delete(t.present, id)
+		delete(t.generations, id)
 	}
 	return ended
 }

@@ -55,11 +55,11 @@ func TestTable_EachReconnectGetsAHigherSessionGeneration(t *testing.T) {
 	if table.AllowWrite(&schema.Record{Session: 7, SessionGeneration: first}) || !table.AllowWrite(&schema.Record{Session: 7, SessionGeneration: second}) {
 		t.Error("FilterWrites passed an earlier connection's write, or dropped the current one's")
 	}
-	if g, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
+	if g, ok := table.RegisterConnection(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
 		t.Errorf("RecordAttachment of an old generation = %x, %v; want %x, false", g, ok, second)
 	}
-	if _, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 8, Generation: 1}, 0); !ok || len(table.present) != 1 {
-		t.Errorf("RecordAttachment of an ended session = %v with %d attached sessions, want true and 1", ok, len(table.present))
+	if _, ok := table.RegisterConnection(peermsg.AttachedSession{Session: 8, Generation: 1}, 0); !ok || len(table.generations) != 1 {
+		t.Errorf("RecordAttachment of an ended session = %v with %d attached sessions, want true and 1", ok, len(table.generations))
 	}
 	table.EnterEpoch(9)
 	if _, g := table.Admit(1, 7, 4000, 0, 0); uint64(g)>>32 != 9 {
@@ -71,7 +71,7 @@ func TestTable_EachReconnectGetsAHigherSessionGeneration(t *testing.T) {
 // leader.
 func TestTable_ResumedTimeoutSurvivesLeaderChange(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{5: 50, 6: 50})
-	table.RecordAttachment(peermsg.AttachedSession{Session: 5, Generation: 1, Timeout: 500}, 0)
+	table.RegisterConnection(peermsg.AttachedSession{Session: 5, Generation: 1, Timeout: 500}, 0)
 	for now := time.Duration(0); now < 400*time.Millisecond; now += 10 * time.Millisecond {
 		for _, id := range table.Tick(now) {
 			if id != 6 {

@@ -28,10 +28,10 @@ type Position struct {
 	LastZxid      wire.Zxid  // the last record that is durable in the server's log
 	CommittedZxid wire.Zxid  // the last record known to be committed, and applied
 	// EpochEnds contains the last record of each epoch in the log, newest first.
-	EpochEnds      []wire.Zxid
-	History        peermsg.History // which leader wrote each epoch of the log
-	Tail           []*Batch        // the records after CommittedZxid
-	ClusterVersion uint8           // the cluster version of the last record applied; 0 if there is none
+	EpochEnds        []wire.Zxid
+	History          peermsg.EpochHistory // which leader wrote each epoch of the log
+	UnappliedBatches []*Batch             // the records after CommittedZxid
+	ClusterVersion   uint8                // the cluster version of the last record applied; 0 if there is none
 	// Config is the membership as of the last record applied.
 	Config  quorum.Config
 	LostLog bool // this server may have lost records that it had acknowledged
@@ -64,45 +64,45 @@ func (p *Position) LogPosition() peermsg.LogPosition {
 
 // clusterVersion returns the cluster version of the last record logged.
 func (p *Position) clusterVersion() uint8 {
-	if n := len(p.Tail); n > 0 {
-		return p.Tail[n-1].clusterVersion()
+	if n := len(p.UnappliedBatches); n > 0 {
+		return p.UnappliedBatches[n-1].clusterVersion()
 	}
 	return max(p.ClusterVersion, schema.ClusterVersionFirst)
 }
 
-// CarryOver is the in-memory state that a server passes from one role to the next.
-type CarryOver struct {
-	Tail           []*Batch  // appended to the log, but not applied
-	AppliedZxid    wire.Zxid // the last record applied
-	ClusterVersion uint8     // the cluster version of that record
-	Config         quorum.Config
+// RetainedState is the in-memory state that a server passes from one role to the next.
+type RetainedState struct {
+	UnappliedBatches []*Batch  // appended to the log, but not applied
+	AppliedZxid      wire.Zxid // the last record applied
+	ClusterVersion   uint8     // the cluster version of that record
+	Config           quorum.Config
 }
 
-// CarryOver returns the part of the position that the previous role left in memory.
-func (p *Position) CarryOver() CarryOver {
-	return CarryOver{p.Tail, p.CommittedZxid, p.ClusterVersion, p.Config}
+// RetainedState returns the part of the position that the previous role left in memory.
+func (p *Position) RetainedState() RetainedState {
+	return RetainedState{p.UnappliedBatches, p.CommittedZxid, p.ClusterVersion, p.Config}
 }
 
-// Resume updates the position with the state that the previous role left in memory.
-func (p *Position) Resume(r CarryOver) {
-	p.Tail, p.CommittedZxid, p.ClusterVersion, p.Config = r.Tail, r.AppliedZxid, r.ClusterVersion, r.Config
+// RestoreRetainedState updates the position with the state that the previous role left in memory.
+func (p *Position) RestoreRetainedState(r RetainedState) {
+	p.UnappliedBatches, p.CommittedZxid, p.ClusterVersion, p.Config = r.UnappliedBatches, r.AppliedZxid, r.ClusterVersion, r.Config
 }
 
 // LatestConfig returns the membership according to the whole log, including uncommitted records.
-func (p *Position) LatestConfig() quorum.Config { return config(p.Config, p.Tail) }
+func (p *Position) LatestConfig() quorum.Config { return config(p.Config, p.UnappliedBatches) }
 
-// EnteredEpochEmpty reports whether a server has entered an epoch but logged nothing. Such a server cannot have lost a
+// HasEpochButEmptyLog reports whether a server has entered an epoch but logged nothing. Such a server cannot have lost a
 // record, even if its log is not marked as intact.
-func EnteredEpochEmpty(current wire.Epoch, last wire.Zxid) bool { return current > 0 && last == 0 }
+func HasEpochButEmptyLog(current wire.Epoch, last wire.Zxid) bool { return current > 0 && last == 0 }
 
 // less reports whether the history of a is older than that of b.
 func less(a, b peermsg.LogPosition) bool { return quorum.ComparePositions(a, b) < 0 }
 
-// common returns the last zxid that the leader's and a learner's logs share, given the last zxid of each epoch in both.
+// lastCommonZxid returns the last zxid that the leader's and a learner's logs share, given the last zxid of each epoch in both.
 // A log holds a prefix of each epoch's records. So in the newest epoch that both have, the logs match up to the shorter
 // prefix, and in everything before it. The result is never below the learner's commit point, because every leader has
 // all committed records.
-func common(leader []wire.Zxid, learner []wire.Zxid, committed wire.Zxid) wire.Zxid {
+func lastCommonZxid(leader []wire.Zxid, learner []wire.Zxid, committed wire.Zxid) wire.Zxid {
 	best := committed
 	for _, a := range learner {
 		for _, b := range leader {

@@ -51,7 +51,7 @@ func check(t *testing.T, seed int, leader, learner []written, rnd *rand.Rand) {
 		want = leader[k-1].zxid
 		committed = leader[rnd.Intn(k)].zxid
 	}
-	if got := common(endsOf(leader), endsOf(learner), committed); got != want {
+	if got := lastCommonZxid(endsOf(leader), endsOf(learner), committed); got != want {
 		t.Fatalf("seed %d: %v and %v share %v, common says %v", seed, leader, learner, want, got)
 	}
 }
@@ -121,7 +121,7 @@ func TestLeader_BatchFitsTheMaxMessageSize(t *testing.T) {
 		if f, is := f.(Send); is {
 			if m, is := f.Message.(*peermsg.Propose); is {
 				n += len(m.Entries)
-				if size := len(peermsg.NewPacker().PackPeer(nil, m)); size > batchBytes+60_000+100 {
+				if size := len(peermsg.NewPacker().PackMessage(nil, m)); size > batchBytes+60_000+100 {
 					t.Fatalf("message size = %d bytes, want about batchBytes at most", size)
 				}
 			}

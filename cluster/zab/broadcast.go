@@ -59,7 +59,7 @@ func (p *pipeline) assign(r schema.Record) {
 
 func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 	p.proposed = z
-	r.Zxid, r.ClusterVersion, r.Flags = p.proposed, p.version.active, p.memory.flags()|r.Flags&schema.ConnectionFlags(p.version.active)
+	r.Zxid, r.ClusterVersion, r.Flags = p.proposed, p.version.active, p.memory.flags()|r.Flags&schema.PerConnectionFlags(p.version.active)
 	p.pendingBatch.Records = append(p.pendingBatch.Records, r)
 	p.noteEnd(p.proposed)
 }
@@ -84,18 +84,18 @@ func (p *pipeline) waitForGroupCommit(out *[]Effect) bool {
 		n = len(p.pendingBatch.Records)
 	}
 	d := p.delay.wait(n, p.now)
-	if d > 0 && n > 0 && !p.delay.told {
-		p.delay.told = true
+	if d > 0 && n > 0 && !p.delay.timerRequested {
+		p.delay.timerRequested = true
 		*out = append(*out, FlushWithin{Delay: d, Timer: CommitDelayTimer})
 	}
 	return d > 0
 }
 
 const (
-	// The pending batch is sent early once it has someRecords records if one batch is in flight, or manyRecords if
+	// The pending batch is sent early once it has mediumBatchRecords records if one batch is in flight, or largeBatchRecords if
 	// several are.
-	someRecords = 256
-	manyRecords = 1024
+	mediumBatchRecords = 256
+	largeBatchRecords  = 1024
 	// batchBytes is the approximate size limit of a batch, which a learner receives as one message.
 	batchBytes = 4 << 20
 )
@@ -107,11 +107,11 @@ func (p *pipeline) seal(out []Effect) []Effect {
 	}
 	all := p.pendingBatch.Records
 	p.pendingBatch = nil
-	p.delay.went(len(all), p.now)
+	p.delay.onSent(len(all), p.now)
 	for len(all) > 0 {
 		n, size := 0, 0
 		for ; n < len(all) && size < batchBytes; n++ {
-			size += len(all[n].Body) + peermsg.RecordOverhead
+			size += len(all[n].Body) + peermsg.RecordOverheadBytes
 			for _, id := range all[n].Auth {
 				size += len(id.ID)
 			}

@@ -14,18 +14,18 @@ import (
 func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
 	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
-	if p := said[SyncPoint](r.step(Sync{}).out); p == nil || p.Zxid != last {
+	if p := firstEffect[SyncPoint](r.step(Sync{}).out); p == nil || p.Zxid != last {
 		t.Fatalf("the sync was not answered at once: %v", r.out)
 	}
 	r.step(submit(1)).step(submit(9))
-	if r.step(Sync{}); said[SyncPoint](r.out) != nil {
+	if r.step(Sync{}); firstEffect[SyncPoint](r.out) != nil {
 		t.Fatalf("the sync was answered before the stalled requests had their zxids: %v", r.out)
 	}
-	if p := said[SyncPoint](r.step(AcceptedEpochStored{2}).out); p == nil || p.Zxid != wire.MakeZxid(2, 9) {
+	if p := firstEffect[SyncPoint](r.step(AcceptedEpochStored{2}).out); p == nil || p.Zxid != wire.MakeZxid(2, 9) {
 		t.Fatalf("effects = %v, want a sync point at 0x200000009", r.out)
 	}
 	r.step(Shutdown{}).step(submit(1))
-	if r.step(Sync{}); said[SyncPoint](r.out) != nil {
+	if r.step(Sync{}); firstEffect[SyncPoint](r.out) != nil {
 		t.Errorf("the sync was answered although an earlier request was not proposed: %v", r.out)
 	}
 }
@@ -49,14 +49,14 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
 	r.follow(3, p).step(submit(1)).step(Flush{})
 	z := wire.MakeZxid(2, 1)
-	r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z})
-	if said[Commit](r.out) == nil || r.l.LastCommitted() != z {
+	r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z})
+	if firstEffect[Commit](r.out) == nil || r.l.LastCommitted() != z {
 		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.LastCommitted(), r.out, z)
 	}
 	if r.step(Flush{}); func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
 		t.Fatalf("the follower was sent no Commit: %v", r.out)
 	}
-	if r.step(Logged{z}); said[Commit](r.out) != nil {
+	if r.step(Logged{z}); firstEffect[Commit](r.out) != nil {
 		t.Fatalf("the record was committed twice: %v", r.out)
 	}
 }
@@ -70,8 +70,8 @@ func TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing(t *testing.T) {
 		for round := range 3 {
 			for id := wire.ServerID(2); id <= wire.ServerID(voters); id++ {
 				r.heard(id, []peermsg.PeerMessage{info(id, p),
-					&peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()},
-					&peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: p.LastZxid, LogIntact: true}}[round])
+					&peermsg.AckEpoch{JoinAttemptID: peermsg.JoinAttemptID(id), Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()},
+					&peermsg.AckNewLeader{JoinAttemptID: peermsg.JoinAttemptID(id), Zxid: p.LastZxid, LogIntact: true}}[round])
 			}
 			r.step([]Event{AcceptedEpochStored{2}, CurrentEpochStored{2}, Flush{}}[round])
 		}
@@ -84,7 +84,7 @@ func TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing(t *testing.T) {
 			t.Fatalf("%d voters, record logged only by the leader: %v; want an early Commit only with 3 voters", voters, r.out)
 		}
 		if voters == 5 {
-			r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: z}).step(Flush{})
+			r.heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z}).step(Flush{})
 			if _, ok := told[*peermsg.Commit](r.out, 2); !ok {
 				t.Fatalf("two of five have the record, but a third server got no early Commit: %v", r.out)
 			}
@@ -119,26 +119,26 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		}
 	}
 	z := wire.MakeZxid(2, 1)
-	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z})
+	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z})
 	if n := proposed(); n != 6 {
 		t.Fatalf("%d records were proposed after the first commit, want 6", n)
 	}
-	if r.step(submit(someRecords)); proposed() != someRecords {
+	if r.step(submit(mediumBatchRecords)); proposed() != mediumBatchRecords {
 		t.Fatal("someRecords records waited for one batch in flight")
 	}
-	if r.step(submit(manyRecords - 1)); proposed() != 0 {
+	if r.step(submit(largeBatchRecords - 1)); proposed() != 0 {
 		t.Fatal("fewer than manyRecords records did not wait for two batches in flight")
 	}
-	if r.step(submit(1)); proposed() != manyRecords {
+	if r.step(submit(1)); proposed() != largeBatchRecords {
 		t.Fatal("manyRecords records were not proposed at once")
 	}
 	r.step(submit(1)).step(Shutdown{})
 	z = r.l.LastProposed()
-	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z - 1})
-	if r.step(Flush{}); said[Append](r.out) == nil {
+	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z - 1})
+	if r.step(Flush{}); firstEffect[Append](r.out) == nil {
 		t.Fatal("the pending batch was not proposed before the leader shut down")
 	}
-	if r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {
+	if r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{}); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role did not end: %v", r.out)
 	}
 }
@@ -146,16 +146,16 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 func TestLeader_SyncAsksARejoinedLearnerToConfirmLeadership(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p).step(Sync{"ticket"})
-	if said[SyncPoint](r.out) != nil {
+	if firstEffect[SyncPoint](r.out) != nil {
 		t.Fatal("the sync was answered without a VerifyLeader round")
 	}
 	p.AcceptedEpoch, p.CurrentEpoch = 2, 2
-	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: r.l.pipeline.proposed})
+	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed})
 	c, ok := told[*peermsg.VerifyLeader](r.out, 2)
 	if !ok {
 		t.Fatalf("no new VerifyLeader was sent: %v", r.out)
 	}
-	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: c.Round}); said[SyncPoint](r.out) == nil {
+	if r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: c.Round}); firstEffect[SyncPoint](r.out) == nil {
 		t.Fatalf("the sync was not answered after a quorum confirmed the leader: %v", r.out)
 	}
 }
@@ -166,7 +166,7 @@ func TestLeader_ShutdownCompletesOnceProposalsAreCommitted(t *testing.T) {
 	r.follow(3, p).step(submit(1)).step(Shutdown{}).heard(2, info(2, p)) // server 3 rejoins
 	r.step(Flush{})
 	z := wire.MakeZxid(2, 1)
-	if r.step(Logged{z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {
+	if r.step(Logged{z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z}).step(Flush{}); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role did not end after all proposals were committed: %v", r.out)
 	}
 	if _, ok := told[*peermsg.Leave](r.out, 3); !ok {
@@ -185,9 +185,9 @@ func TestLeader_DigestMismatchIsDecidedByAQuorum(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
 			r.follow(3, p).step(OwnDigest{p.LastZxid, 7})
-			out := append([]Effect(nil), r.heard(2, &peermsg.Digest{JoinID: 2, Zxid: p.LastZxid, Value: c.second}).out...)
-			out = append(out, r.heard(3, &peermsg.Digest{JoinID: 3, Zxid: p.LastZxid, Value: c.third}).out...)
-			over := said[RoleEnded](out)
+			out := append([]Effect(nil), r.heard(2, &peermsg.Digest{JoinAttemptID: 2, Zxid: p.LastZxid, Value: c.second}).out...)
+			out = append(out, r.heard(3, &peermsg.Digest{JoinAttemptID: 3, Zxid: p.LastZxid, Value: c.third}).out...)
+			over := firstEffect[RoleEnded](out)
 			if (over != nil) != c.over || over != nil && (over.Halt != c.halt || over.NeedSnapshot == c.halt) {
 				t.Fatalf("RoleEnded = %+v, want ended = %t, halt = %t", over, c.over, c.halt)
 			}
@@ -201,7 +201,7 @@ func TestLeader_DigestMismatchIsDecidedByAQuorum(t *testing.T) {
 func TestLeader_ChangedRecordFlagsApplyToLaterProposals(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5))
 	r.step(submit(1)).step(SetRecordFlags{Flags: schema.FlagSkipACL}).step(submit(1)).step(Flush{})
-	if got := said[Append](r.out).Batch.Records; got[0].Flags != 0 || got[1].Flags != schema.FlagSkipACL {
+	if got := firstEffect[Append](r.out).Batch.Records; got[0].Flags != 0 || got[1].Flags != schema.FlagSkipACL {
 		t.Errorf("flags = %v and %v, want 0 and %v", got[0].Flags, got[1].Flags, schema.FlagSkipACL)
 	}
 }

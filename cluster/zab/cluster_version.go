@@ -12,7 +12,7 @@ import (
 // no special record or epoch. Each record carries its version, so a later leader learns the active version from its log
 // and snapshot.
 //
-// Invariant: while a member has upgrade.autoFinalize=false, only a FinalizeRequest raises the version above that of the
+// Invariant: while a member has upgrade.autoFinalize=false, only a FinalizeUpgradeRequest raises the version above that of the
 // data.
 
 // versionGate decides the cluster version of new records.
@@ -44,7 +44,7 @@ func (v *versionGate) supportedByAll() uint8 {
 
 // ceiling returns the highest cluster version that may become active without an operator finalizing the upgrade.
 func (v *versionGate) ceiling() uint8 {
-	if v.ClusterVersionHeld() {
+	if v.ClusterVersionPinned() {
 		return min(v.heldAt(), v.o.ClusterVersion)
 	}
 	return v.o.ClusterVersion
@@ -54,20 +54,20 @@ func (v *versionGate) ceiling() uint8 {
 // data. Empty or freshly imported data has no version, and starts at the previous release's.
 func (v *versionGate) heldAt() uint8 {
 	if v.pos.LastZxid == 0 || v.pos.Imported && v.pos.clusterVersion() == schema.ClusterVersionFirst {
-		return schema.ClusterVersionPrevious
+		return schema.ClusterVersionOfPreviousRelease
 	}
 	return v.pos.clusterVersion()
 }
 
-// finalizeXid is the xid that marks a FinalizeRequest. A client cannot forge one, because the record also has no
+// finalizeXid is the xid that marks a FinalizeUpgradeRequest. A client cannot forge one, because the record also has no
 // session.
 const finalizeXid = -7
 
-// FinalizeRequest returns the request that finalizes an upgrade while upgrade.autoFinalize=false pins the cluster
+// FinalizeUpgradeRequest returns the request that finalizes an upgrade while upgrade.autoFinalize=false pins the cluster
 // version. It is submitted like a client's write, on any server. Its record changes no data, and is the first of the
 // new cluster version. The version stays unchanged if any member is not serving, or if any member, including the
 // leader, runs an earlier release.
-func FinalizeRequest() schema.Record {
+func FinalizeUpgradeRequest() schema.Record {
 	return schema.Record{Op: wire.OpError, Cxid: finalizeXid, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
 }
 
@@ -135,15 +135,15 @@ func (l *Leader) ProposalClusterVersion() (clusterVersion uint8, earlier, absent
 	return l.version.active, earlier, absent
 }
 
-// OutdatedReason returns why a server must be rejected, given the highest cluster version that it supports and the
+// UnsupportedVersionReason returns why a server must be rejected, given the highest cluster version that it supports and the
 // ensemble's active one. It returns "" if the server may join. An outdated server would apply records by different
 // rules.
-func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
-	if clusterVersion <= max(reads, schema.ClusterVersionFirst) {
+func UnsupportedVersionReason(id wire.ServerID, supported, clusterVersion uint8) string {
+	if clusterVersion <= max(supported, schema.ClusterVersionFirst) {
 		return ""
 	}
 	return fmt.Sprintf("server %d runs an earlier release of Troupe, which cannot read the ensemble's records since the upgrade was finalized "+
-		"(cluster version %d; it supports up to %d): upgrade that server; it can keep its data", id, clusterVersion, max(reads, schema.ClusterVersionFirst))
+		"(cluster version %d; it supports up to %d): upgrade that server; it can keep its data", id, clusterVersion, max(supported, schema.ClusterVersionFirst))
 }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.

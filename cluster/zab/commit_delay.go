@@ -7,43 +7,43 @@ import "time"
 // the clients would settle into two alternating batches, each as expensive as a single batch for all of them.
 // commitDelay holds the batch briefly instead, and backs off when that does not help.
 type commitDelay struct {
-	last    int           // records in the batch in flight; 0 once it has committed
-	sent    time.Duration // when the last batch was sent
-	took    time.Duration // the last batch's commit latency
-	back    time.Duration // when the last batch was committed
-	others  int           // number of records that were pending when the last batch committed
-	writers float64       // moving average of the number of concurrent writers
-	fewest  int           // minimum number of writers for a delay
-	until   time.Duration // end of the current delay; 0 if there is none
-	told    bool          // a flush timer has been requested for the current delay
-	doubt   int           // backoff score: rises with useless delays, falls with useful ones
-	rest    int           // number of upcoming batches to send without delay
+	last            int           // records in the batch in flight; 0 once it has committed
+	sent            time.Duration // when the last batch was sent
+	latency         time.Duration // the last batch's commit latency
+	committedAt     time.Duration // when the last batch was committed
+	pendingAtCommit int           // number of records that were pending when the last batch committed
+	writers         float64       // moving average of the number of concurrent writers
+	minWriters      int           // minimum number of writers for a delay
+	until           time.Duration // end of the current delay; 0 if there is none
+	timerRequested  bool          // a flush timer has been requested for the current delay
+	backoffScore    int           // backoff score: rises with useless delays, falls with useful ones
+	skipBatches     int           // number of upcoming batches to send without delay
 }
 
 const (
 	// Group commit delays a batch only if the number of concurrent writers is in this range. With fewer, the gain is
 	// too small, and with more, batches fill up anyway.
-	fewWriters, manyWriters = 16, someRecords
+	fewWriters, manyWriters = 16, mediumBatchRecords
 	// A group commit delay lasts at most 2 ms, and at most three times the last commit latency.
-	maxWait, timesTook = 2 * time.Millisecond, 3
+	maxWait, latencyFactor = 2 * time.Millisecond, 3
 	// Backoff for group commit delays that do not help. A useless delay adds 3 to the backoff score, up to 16, and a
 	// useful one subtracts 1. Once the score reaches 6, each useless delay disables delays for the next 2^(score-6)
 	// batches.
-	notPaid, someDoubt, maxDoubt = 3, 6, 16
-	// faster is the factor by which the arrival rate must rise during a delay for the delay to count as useful.
-	faster = 4
+	uselessPenalty, backoffThreshold, maxBackoffScore = 3, 6, 16
+	// minRateIncrease is the factor by which the arrival rate must rise during a delay for the delay to count as useful.
+	minRateIncrease = 4
 )
 
-// went notes that a batch of n records was sent.
-func (l *commitDelay) went(n int, now time.Duration) {
-	l.last, l.sent, l.until, l.told = n, now, 0, false
+// onSent notes that a batch of n records was sent.
+func (l *commitDelay) onSent(n int, now time.Duration) {
+	l.last, l.sent, l.until, l.timerRequested = n, now, 0, false
 }
 
 // wait returns how much longer a pending batch of n records should be delayed. It is called only while no batch is in
 // flight.
 func (l *commitDelay) wait(n int, now time.Duration) time.Duration {
 	if l.last > 0 {
-		l.answered(n, now)
+		l.onCommitted(n, now)
 	}
 	full := float64(n) >= 7*l.writers/8
 	switch {
@@ -51,35 +51,35 @@ func (l *commitDelay) wait(n int, now time.Duration) time.Duration {
 		return 0
 	case !full && now < l.until:
 		return l.until - now
-	case l.paid(n, now):
-		l.doubt = max(l.doubt-1, 0)
+	case l.wasUseful(n, now):
+		l.backoffScore = max(l.backoffScore-1, 0)
 	case !full:
-		if l.doubt = min(l.doubt+notPaid, maxDoubt); l.doubt >= someDoubt {
-			l.rest = 1 << (l.doubt - someDoubt)
+		if l.backoffScore = min(l.backoffScore+uselessPenalty, maxBackoffScore); l.backoffScore >= backoffThreshold {
+			l.skipBatches = 1 << (l.backoffScore - backoffThreshold)
 		}
 	}
 	l.until = 0
 	return 0
 }
 
-// answered records that the last batch has committed with n records pending, and starts a delay if one is likely to
+// onCommitted records that the last batch has committed with n records pending, and starts a delay if one is likely to
 // help.
-func (l *commitDelay) answered(n int, now time.Duration) {
-	l.others, l.back, l.took = n, now, now-l.sent
+func (l *commitDelay) onCommitted(n int, now time.Duration) {
+	l.pendingAtCommit, l.committedAt, l.latency = n, now, now-l.sent
 	l.writers += (float64(l.last+n) - l.writers) / 4
 	l.last = 0
 	switch {
-	case l.rest > 0:
-		l.rest--
-	case l.writers >= float64(l.fewest) && l.writers < manyWriters:
-		l.until = now + min(timesTook*l.took, maxWait)
+	case l.skipBatches > 0:
+		l.skipBatches--
+	case l.writers >= float64(l.minWriters) && l.writers < manyWriters:
+		l.until = now + min(latencyFactor*l.latency, maxWait)
 	}
 }
 
-// paid reports whether a delay was useful: many records arrived, at a much higher rate than while the last batch was in
+// wasUseful reports whether a delay was useful: many records arrived, at a much higher rate than while the last batch was in
 // flight. That indicates synchronous clients released by that batch. Independent clients send at the same rate before
 // and after a commit, and a delay would only add latency for them.
-func (l *commitDelay) paid(n int, now time.Duration) bool {
-	came := n - l.others
-	return float64(came) >= l.writers/4 && time.Duration(came)*l.took >= faster*time.Duration(l.others)*(now-l.back)
+func (l *commitDelay) wasUseful(n int, now time.Duration) bool {
+	came := n - l.pendingAtCommit
+	return float64(came) >= l.writers/4 && time.Duration(came)*l.latency >= minRateIncrease*time.Duration(l.pendingAtCommit)*(now-l.committedAt)
 }

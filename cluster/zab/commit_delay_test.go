@@ -22,7 +22,7 @@ func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 		{"only some of them stay", load{back: time.Millisecond / 5, stay: fewWriters}, 16, 18, true},
 		{"half of them write at a rate", load{back: time.Millisecond / 10, every: 2 * time.Millisecond, steady: 25}, 45, 55, true},
 	} {
-		records, with := c.clients.run(&commitDelay{fewest: fewWriters})
+		records, with := c.clients.run(&commitDelay{minWriters: fewWriters})
 		before, without := c.clients.run(nil)
 		if with < c.fewest || with > c.most || c.helps != (2*with > 3*without) || 10*records < 9*before {
 			t.Errorf("%s: %d records in batches of %d; without the delay %d and %d; want batches of %d to %d, helps = %t, and 90%% of the records", c.name, records, with, before, without, c.fewest, c.most, c.helps)
@@ -74,7 +74,7 @@ func (l load) run(wait *commitDelay) (records, size int) {
 			continue
 		}
 		if wait != nil {
-			wait.went(len(queued), now)
+			wait.onSent(len(queued), now)
 		}
 		inFlight, queued, sent = queued, nil, now
 		batches, records = batches+1, records+len(inFlight)
@@ -91,7 +91,7 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 	commit := func() {
 		now += time.Millisecond
 		z := r.l.LastProposed()
-		r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).step(Flush{now})
+		r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{now})
 	}
 	for range 8 {
 		r.step(submit(fewWriters * 2)).step(Flush{now + maxWait})
@@ -99,14 +99,14 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 		commit()
 	}
 	r.step(submit(1)).step(Flush{now})
-	e := said[FlushWithin](r.out)
-	if e == nil || said[Append](r.out) != nil {
+	e := firstEffect[FlushWithin](r.out)
+	if e == nil || firstEffect[Append](r.out) != nil {
 		t.Fatalf("the first write was not delayed for the other writers: %v", r.out)
 	}
-	if r.step(submit(1)).step(Flush{now + e.Delay/2}); said[FlushWithin](r.out) != nil || said[Append](r.out) != nil {
+	if r.step(submit(1)).step(Flush{now + e.Delay/2}); firstEffect[FlushWithin](r.out) != nil || firstEffect[Append](r.out) != nil {
 		t.Fatalf("the second write caused %v, want it to wait for the pending flush", r.out)
 	}
-	if r.step(Flush{now + e.Delay}); said[Append](r.out) == nil {
+	if r.step(Flush{now + e.Delay}); firstEffect[Append](r.out) == nil {
 		t.Fatalf("the batch was not sent when FlushWithin expired: %v", r.out)
 	}
 }

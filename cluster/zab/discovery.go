@@ -26,20 +26,20 @@ type discovery struct {
 // onFollowerInfo adds a learner. A learner that rejoins starts over.
 func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, out []Effect) []Effect {
 	if d.phase == retiring {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "the leader is stopping"}}))
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: "the leader is stopping"}}))
 	}
-	if why := OutdatedReason(from, m.ClusterVersion, d.version.active); why != "" {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: why}}))
+	if why := UnsupportedVersionReason(from, m.ClusterVersion, d.version.active); why != "" {
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: why}}))
 	}
 	if d.isForeign(m) {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: fmt.Sprintf("server %d has different data, from when it was standalone; "+
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: fmt.Sprintf("server %d has different data, from when it was standalone; "+
 			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
 	if d.learners[from] == nil {
 		d.order = append(d.order, from)
 	}
 	voter := d.isVoter(from)
-	n := &learner{id: from, join: m.JoinID, voter: voter, lostLog: m.LostLog, info: m, heard: d.now, answered: d.now}
+	n := &learner{id: from, join: m.JoinAttemptID, voter: voter, lostLog: m.LostLog, info: m, heard: d.now, answered: d.now}
 	d.learners[from] = n
 	d.lastProgress = d.now
 	switch {
@@ -61,7 +61,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		// the epoch of this leader's own rollover, because the voter may have accepted it from another leader.
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
-	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
+	return append(out, Send{from, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: d.epochToAccept()}})
 }
 
 // hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader
@@ -105,7 +105,7 @@ func (d *discovery) proposeEpoch(e wire.Epoch, out []Effect) []Effect {
 	for _, id := range d.order {
 		n := d.learners[id]
 		n.stage, n.promise = joined, unpromised
-		out = append(out, Send{id, &peermsg.NewEpoch{JoinID: n.join, Epoch: e}})
+		out = append(out, Send{id, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: e}})
 	}
 	return out
 }
@@ -134,7 +134,7 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 		return out
 	case m.Epoch != d.epochToAccept():
 		if d.phase >= synchronizing { // the epoch has rolled over since NewEpoch was sent, so send it again
-			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
+			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: d.epochToAccept()}})
 		}
 		return out
 	}
@@ -145,7 +145,7 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 		if !d.hasQuorum(true, notAhead) {
 			return d.stepDownDiverged(n, out)
 		}
-	case d.phase == discovering && n.voter && d.counts(n) && longer(m.LogPosition, d.pos.LogPosition()):
+	case d.phase == discovering && n.voter && d.counts(n) && isMoreRecent(m.LogPosition, d.pos.LogPosition()):
 		n.promise = ahead
 		if !d.hasQuorum(true, notAhead) {
 			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it must be the leader", n.id)}, out)
@@ -164,10 +164,10 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 	return out
 }
 
-// longer reports whether a has a more recent history than b. Logs that end at the same zxid are equal even if a has a
+// isMoreRecent reports whether a has a more recent history than b. Logs that end at the same zxid are equal even if a has a
 // higher current epoch, because nothing was logged in that epoch. This matters when a reconfiguration has left b as the
 // only voter: no other server could lead instead.
-func longer(a, b peermsg.LogPosition) bool { return less(b, a) && a.LastZxid != b.LastZxid }
+func isMoreRecent(a, b peermsg.LogPosition) bool { return less(b, a) && a.LastZxid != b.LastZxid }
 
 // finishIfQuorum begins to synchronize once a quorum has accepted the epoch.
 func (d *discovery) finishIfQuorum(out []Effect) []Effect {
@@ -176,7 +176,7 @@ func (d *discovery) finishIfQuorum(out []Effect) []Effect {
 	}
 	d.phase = synchronizing
 	d.chooseClusterID()
-	d.pipeline.history = d.pipeline.history.AppendAfter(d.pos.LastZxid, peermsg.Tenure{First: d.epoch, Number: d.o.TenureID})
+	d.pipeline.history = d.pipeline.history.AppendAfter(d.pos.LastZxid, peermsg.LeaderTenure{First: d.epoch, Number: d.o.TenureID})
 	out = append(out, SetEpochHistory{d.pipeline.history}, SetCurrentEpoch{d.epoch, d.pos.ClusterID, d.pos.LogIntact})
 	for _, id := range slices.Clone(d.order) {
 		if n := d.learners[id]; n != nil && n.stage == promised && d.phase != ended {

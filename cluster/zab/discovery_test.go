@@ -14,7 +14,7 @@ func TestLeader_WithoutClusterIDAdoptsThatOfAVoter(t *testing.T) {
 	m := info(2, p)
 	m.ClusterID = "old"
 	r := lead(t, 3, p)
-	r.heard(2, m).step(AcceptedEpochStored{2}).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()})
+	r.heard(2, m).step(AcceptedEpochStored{2}).heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()})
 	if n, ok := told[*peermsg.NewLeader](r.out, 2); !ok || n.ClusterID != "old" {
 		t.Errorf("NewLeader = %+v, want the existing cluster id", n)
 	}

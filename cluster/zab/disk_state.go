@@ -10,13 +10,13 @@ type DiskState struct {
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	LastZxid                    wire.Zxid
 	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, newest first
-	History                     peermsg.History
+	History                     peermsg.EpochHistory
 	ClusterID                   string
 	// LogIntact is true if a leader has synchronized the server since its disk was empty: see the package comment.
 	LogIntact                  bool
 	Imported, UnverifiedImport bool // whether the data were imported; see Position
-	// TrustEmpty is the operator's assertion that this server has lost no records.
-	TrustEmpty bool
+	// TrustEmptyServers is the operator's assertion that this server has lost no records.
+	TrustEmptyServers bool
 }
 
 // ResetEpochs clears the current epoch, history and cluster id of a server with an empty log, so that it is treated as
@@ -25,11 +25,11 @@ func (d *DiskState) ResetEpochs() {
 	d.CurrentEpoch, d.History, d.ClusterID, d.LogIntact = 0, nil, "", false
 }
 
-// PredatedBy reports whether another server's data, which has the given cluster id, is older than this server's
+// IsNewerThanDataOf reports whether another server's data, which has the given cluster id, is older than this server's
 // ensemble. That suggests that this server has lost its own data. It is the case if this server's log is empty and the
 // other data does not come from the ensemble that this server has joined since.
-func (d *DiskState) PredatedBy(ensemble string) bool {
-	return d.LastZxid == 0 && (ensemble == "" || ensemble != d.ClusterID)
+func (d *DiskState) IsNewerThanDataOf(clusterID string) bool {
+	return d.LastZxid == 0 && (clusterID == "" || clusterID != d.ClusterID)
 }
 
 // AfterSnapshot returns the state of a server that has replaced its data by a snapshot at z. It keeps its epochs. If z
@@ -37,7 +37,7 @@ func (d *DiskState) PredatedBy(ensemble string) bool {
 // a leader has synchronized it.
 func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
 	next := DiskState{AcceptedEpoch: d.AcceptedEpoch, CurrentEpoch: d.CurrentEpoch, LastZxid: z,
-		LogIntact: (d.LogIntact || EnteredEpochEmpty(d.CurrentEpoch, d.LastZxid)) && z >= d.LastZxid}
+		LogIntact: (d.LogIntact || HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid)) && z >= d.LastZxid}
 	if !next.LogIntact && z == 0 { // clear the epoch: an empty log with one counts as having lost nothing
 		next.AcceptedEpoch, next.CurrentEpoch = max(d.AcceptedEpoch, d.CurrentEpoch), 0
 	}
@@ -52,5 +52,5 @@ func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
 func (p *Position) Load(d DiskState) {
 	p.AcceptedEpoch, p.CurrentEpoch, p.LastZxid, p.EpochEnds, p.History, p.ClusterID = d.AcceptedEpoch, d.CurrentEpoch, d.LastZxid, d.EpochEnds, d.History, d.ClusterID
 	p.LogIntact, p.Imported, p.UnverifiedImport = d.LogIntact && !d.Imported, d.Imported, d.UnverifiedImport
-	p.LostLog = !d.LogIntact && !EnteredEpochEmpty(d.CurrentEpoch, d.LastZxid) && !d.TrustEmpty
+	p.LostLog = !d.LogIntact && !HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid) && !d.TrustEmptyServers
 }

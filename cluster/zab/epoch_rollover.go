@@ -25,7 +25,7 @@ func (r *rollover) start(out []Effect) []Effect {
 	for _, id := range r.order {
 		n := r.learners[id]
 		if n.acceptedNext = false; n.stage == serving {
-			out = append(out, Send{id, &peermsg.EpochRollover{JoinID: n.join, Epoch: r.nextEpoch}})
+			out = append(out, Send{id, &peermsg.EpochRollover{JoinAttemptID: n.join, Epoch: r.nextEpoch}})
 		}
 	}
 	return out

@@ -58,11 +58,11 @@ type (
 	Flush struct{ Now time.Duration }
 	// Sync asks for the last proposed zxid. SyncPoint answers it once a quorum has verified this server's leadership in
 	// a round that started after the Sync arrived. Ticket is opaque, and is returned in the answer.
-	Sync struct{ Ticket any }
+	Sync struct{ Token any }
 	// LogRead is the result of ReadLog: the records from the leader's log that a learner lacks.
 	LogRead struct {
 		Peer    wire.ServerID
-		JoinID  peermsg.JoinID
+		JoinID  peermsg.JoinAttemptID
 		Entries []schema.Entry
 		Trimmed bool // the records are not in the log any more
 	}
@@ -128,8 +128,8 @@ type (
 	// SyncPoint answers a Sync. A server that has applied Zxid has all writes that were ordered before the Sync
 	// arrived.
 	SyncPoint struct {
-		Ticket any
-		Zxid   wire.Zxid
+		Token any
+		Zxid  wire.Zxid
 	}
 	// FlushWithin asks for a Flush after Delay at the latest. It replaces an earlier request with the same Timer.
 	FlushWithin struct {
@@ -139,19 +139,19 @@ type (
 	// ReadLog asks for the records after a zxid from this server's log; answered by LogRead.
 	ReadLog struct {
 		Peer   wire.ServerID
-		JoinID peermsg.JoinID
+		JoinID peermsg.JoinAttemptID
 		After  wire.Zxid
 	}
 	// SendSnapshot sends a snapshot to a learner that cannot be synchronized from the log. The learner rejoins after
 	// installing it.
 	SendSnapshot struct {
 		Peer   wire.ServerID
-		JoinID peermsg.JoinID
+		JoinID peermsg.JoinAttemptID
 	}
 	// LearnerJoined reports a learner's client connections, just before the learner is sent UpToDate.
 	LearnerJoined struct {
 		Peer             wire.ServerID
-		JoinID           peermsg.JoinID
+		JoinID           peermsg.JoinAttemptID
 		AttachedSessions []peermsg.AttachedSession
 	}
 )

@@ -12,10 +12,10 @@ import (
 
 // FollowerOptions configures one attempt to follow a leader.
 type FollowerOptions struct {
-	Self, Leader  wire.ServerID
-	Voter         bool
-	JoinID        peermsg.JoinID // identifies this attempt to join the leader
-	LeaderVersion uint8          // the highest cluster version that the leader supports
+	Self, Leader         wire.ServerID
+	Voter                bool
+	JoinID               peermsg.JoinAttemptID // identifies this attempt to join the leader
+	LeaderClusterVersion uint8                 // the highest cluster version that the leader supports
 	// InitTimeout is how long the leader may take for each step of discovery and synchronization.
 	InitTimeout time.Duration
 }
@@ -38,39 +38,39 @@ type Follower struct {
 	asked     time.Duration // when FollowerInfo was last sent
 	ended     bool
 
-	leaderHistory   peermsg.History // the leader's tenure history; nil if it has sent none
-	historyUnstored bool            // leaderHistory is not stored yet: see storeHistory
+	leaderHistory   peermsg.EpochHistory // the leader's tenure history; nil if it has sent none
+	historyUnstored bool                 // leaderHistory is not stored yet: see storeHistory
 
 	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
 	// durable.
-	last      wire.Zxid // last record appended
-	logged    wire.Zxid // last record that is durable
-	committed wire.Zxid // records up to this zxid are committed once they are durable locally
-	onQuorum  wire.Zxid // records up to this zxid are committed, even if not durable locally
-	applied   wire.Zxid
-	state     state     // cluster version and membership as of the last record applied
-	told      wire.Zxid // last zxid acknowledged to the leader
-	tail      queue     // records appended but not yet applied
-	progress  time.Duration
-	now       time.Duration
-	filled    MemoryUsage // the memory usage last reported to the leader
+	last           wire.Zxid // last record appended
+	logged         wire.Zxid // last record that is durable
+	committed      wire.Zxid // records up to this zxid are committed once they are durable locally
+	onQuorum       wire.Zxid // records up to this zxid are committed, even if not durable locally
+	applied        wire.Zxid
+	state          state     // cluster version and membership as of the last record applied
+	lastAcked      wire.Zxid // last zxid acknowledged to the leader
+	tail           queue     // records appended but not yet applied
+	progress       time.Duration
+	now            time.Duration
+	reportedMemory MemoryUsage // the memory usage last reported to the leader
 }
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
 func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSession) *Follower {
 	return &Follower{m: m, state: state{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
-		committed: pos.CommittedZxid, applied: pos.CommittedZxid, tail: slices.Clone(pos.Tail)}
+		committed: pos.CommittedZxid, applied: pos.CommittedZxid, tail: slices.Clone(pos.UnappliedBatches)}
 }
 
-// Applied returns the zxid of the last record handed out in a Commit.
-func (f *Follower) Applied() wire.Zxid { return f.applied }
+// AppliedZxid returns the zxid of the last record handed out in a Commit.
+func (f *Follower) AppliedZxid() wire.Zxid { return f.applied }
 
 // LeaderHistory returns the tenure history to store with a snapshot from the leader, or nil if it is unknown.
-func (f *Follower) LeaderHistory() peermsg.History { return f.leaderHistory }
+func (f *Follower) LeaderHistory() peermsg.EpochHistory { return f.leaderHistory }
 
-// CarryOver returns the in-memory state that this server's next role starts from.
-func (f *Follower) CarryOver() CarryOver {
-	return CarryOver{slices.Clone(f.tail), f.applied, f.state.clusterVersion, f.state.config}
+// RetainedState returns the in-memory state that this server's next role starts from.
+func (f *Follower) RetainedState() RetainedState {
+	return RetainedState{slices.Clone(f.tail), f.applied, f.state.clusterVersion, f.state.config}
 }
 
 // Step handles an event, and appends the resulting effects to out.
@@ -115,7 +115,7 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 	case MemoryUsage:
 		return f.reportMemory(e, out)
 	case ClientsPaused:
-		return append(out, Send{f.m.Leader, &peermsg.PauseWritesAck{JoinID: f.m.JoinID}})
+		return append(out, Send{f.m.Leader, &peermsg.PauseWritesAck{JoinAttemptID: f.m.JoinID}})
 	case RequestLeadership:
 		return f.requestTransfer(f.m.Self, out)
 	case TransferLeadership:
@@ -133,8 +133,8 @@ const joinRetryInterval = 500 * time.Millisecond
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
 	f.asked = f.now
-	return append(out, Send{f.m.Leader, &peermsg.FollowerInfo{JoinID: f.m.JoinID, Voter: f.m.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
-		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(), EpochEnds: f.pos.EpochEnds, AttachedSessions: f.attached}})
+	return append(out, Send{f.m.Leader, &peermsg.FollowerInfo{JoinAttemptID: f.m.JoinID, Voter: f.m.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
 }
 
 func (f *Follower) over(why string, out []Effect) []Effect {
@@ -144,11 +144,11 @@ func (f *Follower) over(why string, out []Effect) []Effect {
 
 // leave sends Leave to the leader and ends the role.
 func (f *Follower) leave(why string, out []Effect) []Effect {
-	return f.over(why, append(out, Send{f.m.Leader, &peermsg.Leave{JoinID: f.m.JoinID, Reason: why}}))
+	return f.over(why, append(out, Send{f.m.Leader, &peermsg.Leave{JoinAttemptID: f.m.JoinID, Reason: why}}))
 }
 
 func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
-	if leadersJoin(m) != f.m.JoinID {
+	if leaderJoinID(m) != f.m.JoinID {
 		return out // ignore a message that belongs to another attempt to join
 	}
 	f.progress, f.answered = f.now, true
@@ -161,7 +161,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		f.onQuorum = max(f.onQuorum, min(m.Zxid, f.last))
 		return f.apply(out)
 	case *peermsg.VerifyLeader:
-		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinID: f.m.JoinID, Round: m.Round}})
+		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinAttemptID: f.m.JoinID, Round: m.Round}})
 	case *peermsg.NewEpoch:
 		return f.onNewEpoch(m, out)
 	case *peermsg.Truncate:
@@ -190,7 +190,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
 			Reason: fmt.Sprintf("digest mismatch at %v: this server's tree differs from the quorum's, whose digest is %x", m.Zxid, m.Value)})
 	case *peermsg.TenureHistory:
-		f.leaderHistory, f.historyUnstored = m.History, true
+		f.leaderHistory, f.historyUnstored = m.EpochHistory, true
 	case *peermsg.LogDiverged:
 		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
@@ -205,45 +205,45 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	return out
 }
 
-// leadersJoin returns the join attempt that a leader's message belongs to, or 0 for other messages.
-func leadersJoin(m peermsg.PeerMessage) peermsg.JoinID {
+// leaderJoinID returns the join attempt that a leader's message belongs to, or 0 for other messages.
+func leaderJoinID(m peermsg.PeerMessage) peermsg.JoinAttemptID {
 	switch m := m.(type) {
 	case *peermsg.TenureHistory:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.LogDiverged:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.TransferLeadership:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.PauseWrites:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Propose:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Commit:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.QuorumCommit:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.VerifyLeader:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.NewEpoch:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Truncate:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.NewLeader:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.UpToDate:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.EpochRollover:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.DigestRequest:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.ProgressReport:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.DigestMismatch:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.SnapshotBegin:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Leave:
-		return m.JoinID
+		return m.JoinAttemptID
 	}
 	return 0
 }
@@ -266,7 +266,7 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 	f.accepted = max(f.accepted, e)
 	switch {
 	case f.serving:
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.JoinID, Epoch: e, OK: true}})
+		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.m.JoinID, Epoch: e, OK: true}})
 	case e != f.epoch:
 		return out
 	}
@@ -274,15 +274,15 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 }
 
 func (f *Follower) ackEpoch(out []Effect) []Effect {
-	if m := (&peermsg.TenureHistory{JoinID: f.m.JoinID, History: f.pos.History}); f.m.LeaderVersion >= peermsg.MinClusterVersion(m) {
+	if m := (&peermsg.TenureHistory{JoinAttemptID: f.m.JoinID, EpochHistory: f.pos.History}); f.m.LeaderClusterVersion >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{f.m.Leader, m})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinID: f.m.JoinID, Epoch: f.epoch, NewlyAccepted: f.fresh, LogPosition: f.pos.LogPosition()}})
+	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinAttemptID: f.m.JoinID, Epoch: f.epoch, NewlyAccepted: f.fresh, LogPosition: f.pos.LogPosition()}})
 }
 
 func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Effect {
 	if m.Epoch <= f.accepted {
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.JoinID, Epoch: m.Epoch}})
+		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.m.JoinID, Epoch: m.Epoch}})
 	}
 	return append(out, SetAcceptedEpoch{m.Epoch})
 }
@@ -358,14 +358,14 @@ func (f *Follower) apply(out []Effect) []Effect {
 
 // ack tells the leader which records are durable here.
 func (f *Follower) ack(out []Effect) []Effect {
-	if f.logged <= f.told {
+	if f.logged <= f.lastAcked {
 		return out
 	}
-	f.told = f.logged
+	f.lastAcked = f.logged
 	if !f.m.Voter {
-		return append(out, Send{f.m.Leader, &peermsg.ObserverAck{JoinID: f.m.JoinID, Zxid: f.logged}})
+		return append(out, Send{f.m.Leader, &peermsg.ObserverAck{JoinAttemptID: f.m.JoinID, Zxid: f.logged}})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinID: f.m.JoinID, Zxid: f.logged}})
+	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinAttemptID: f.m.JoinID, Zxid: f.logged}})
 }
 
 // onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable,
@@ -376,15 +376,15 @@ func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 		return out
 	}
 	if f.serving {
-		return append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.JoinID, Zxid: f.logged, LogIntact: true}})
+		return append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.m.JoinID, Zxid: f.logged, LogIntact: true}})
 	}
 	f.logged = max(f.logged, f.history)
-	f.told = max(f.told, f.logged)
-	out = append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.JoinID, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
+	f.lastAcked = max(f.lastAcked, f.logged)
+	out = append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.m.JoinID, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
 	return f.apply(out)
 }
 
 // NotLeaderReply returns the rejection of a FollowerInfo that was sent to a server that is not the leader.
 func NotLeaderReply(from wire.ServerID, m *peermsg.FollowerInfo) Send {
-	return Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "it is not the leader"}}
+	return Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: "it is not the leader"}}
 }

@@ -8,8 +8,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// learn returns a follower under test, with server 1 as its leader and JoinID 9.
-func learn(p Position, voter bool) (*Follower, func(Event) []Effect) {
+// newTestFollower returns a follower under test, with server 1 as its leader and JoinID 9.
+func newTestFollower(p Position, voter bool) (*Follower, func(Event) []Effect) {
 	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, Voter: voter, JoinID: 9, InitTimeout: time.Second}, p, nil)
 	step := func(e Event) []Effect { return f.Step(e, nil) }
 	step(Start{})
@@ -26,9 +26,9 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 		leave          bool
 	}{"lower": {1, false, false, true}, "the same": {2, false, false, false}, "higher": {3, true, true, false}} {
 		t.Run(name, func(t *testing.T) {
-			_, step := learn(Position{AcceptedEpoch: 2, CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}, true)
-			out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: c.epoch}))
-			if p := said[SetAcceptedEpoch](out); (p != nil) != c.promise || (said[RoleEnded](out) != nil) != c.leave {
+			_, step := newTestFollower(Position{AcceptedEpoch: 2, CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}, true)
+			out := step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: c.epoch}))
+			if p := firstEffect[SetAcceptedEpoch](out); (p != nil) != c.promise || (firstEffect[RoleEnded](out) != nil) != c.leave {
 				t.Fatalf("effects = %v, want epoch accepted = %v and role ended = %v", out, c.promise, c.leave)
 			}
 			if c.promise {
@@ -47,45 +47,45 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 // TestFollower_ResendsFollowerInfoUntilTheLeaderAnswers: the first FollowerInfo may arrive while the leader is between
 // two roles.
 func TestFollower_ResendsFollowerInfoUntilTheLeaderAnswers(t *testing.T) {
-	_, step := learn(history(5, 5), true)
+	_, step := newTestFollower(history(5, 5), true)
 	if _, again := told[*peermsg.FollowerInfo](step(Tick{Now: joinRetryInterval}), 1); !again {
 		t.Error("FollowerInfo was not resent")
 	}
-	step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2}))
+	step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2}))
 	if _, again := told[*peermsg.FollowerInfo](step(Tick{Now: 3 * joinRetryInterval}), 1); again {
 		t.Error("FollowerInfo was resent although the leader had answered")
 	}
 }
 
 func TestFollower_RefusesEpochBelowItsLog(t *testing.T) {
-	_, step := learn(Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: wire.MakeZxid(3, 0)}, true)
-	if out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2})); said[RoleEnded](out) == nil {
+	_, step := newTestFollower(Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: wire.MakeZxid(3, 0)}, true)
+	if out := step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2})); firstEffect[RoleEnded](out) == nil {
 		t.Fatalf("effects = %v, want the role to end", out)
 	}
 }
 
 func TestFollower_NewLeader_AcknowledgesWhatIsOnDisk(t *testing.T) {
-	_, step := learn(history(5, 5), true)
-	step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2}))
+	_, step := newTestFollower(history(5, 5), true)
+	step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2}))
 	step(AcceptedEpochStored{2})
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
-	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 2}))
+	step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
+	step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 2}))
 	// A proposal after NewLeader, which AckNewLeader must not cover.
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(2, 1), 1).Entries}))
+	step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Entries: records(wire.MakeZxid(2, 1), 1).Entries}))
 	if ack, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{2}), 1); !ok || ack.Zxid != wire.MakeZxid(1, 7) {
 		t.Fatalf("got ack %v, want AckNewLeader for 0x100000007", ack)
 	}
 }
 
 func TestFollower_TruncatesOnlyUncommittedRecords(t *testing.T) {
-	f, step := learn(history(9, 5), true)
-	if out := step(fromLeader(&peermsg.Truncate{JoinID: 9, After: wire.MakeZxid(1, 7)})); said[TruncateLog](out) == nil {
+	f, step := newTestFollower(history(9, 5), true)
+	if out := step(fromLeader(&peermsg.Truncate{JoinAttemptID: 9, After: wire.MakeZxid(1, 7)})); firstEffect[TruncateLog](out) == nil {
 		t.Fatalf("effects = %v, want TruncateLog", out)
 	}
-	if tail := f.CarryOver().Tail; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(1, 7) {
+	if tail := f.RetainedState().UnappliedBatches; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(1, 7) {
 		t.Fatalf("unapplied batches = %v, want one that ends at 0x100000007", tail)
 	}
-	if out := step(fromLeader(&peermsg.Truncate{JoinID: 9, After: wire.MakeZxid(1, 4)})); said[RoleEnded](out) == nil || !said[RoleEnded](out).NeedSnapshot {
+	if out := step(fromLeader(&peermsg.Truncate{JoinAttemptID: 9, After: wire.MakeZxid(1, 4)})); firstEffect[RoleEnded](out) == nil || !firstEffect[RoleEnded](out).NeedSnapshot {
 		t.Fatalf("effects = %v, want the role to end with NeedSnapshot when an applied record is truncated", out)
 	}
 }
@@ -97,9 +97,9 @@ func TestFollower_RefusesProposalsOutOfOrder(t *testing.T) {
 	}{"the next": {wire.MakeZxid(1, 6), true}, "a gap": {wire.MakeZxid(1, 7), false}, "again": {wire.MakeZxid(1, 5), false},
 		"the first of an epoch": {wire.MakeZxid(4, 1), true}, "a step's": {wire.MakeZxid(2, 0), true}, "the second of an epoch": {wire.MakeZxid(2, 2), false}} {
 		t.Run(name, func(t *testing.T) {
-			_, step := learn(history(5, 5), true)
-			out := step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(c.first, 1).Entries}))
-			if (said[Append](out) != nil) != c.ok || (said[RoleEnded](out) != nil) == c.ok {
+			_, step := newTestFollower(history(5, 5), true)
+			out := step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Entries: records(c.first, 1).Entries}))
+			if (firstEffect[Append](out) != nil) != c.ok || (firstEffect[RoleEnded](out) != nil) == c.ok {
 				t.Fatalf("effects = %v, want appended = %v, and the role to end otherwise", out, c.ok)
 			}
 		})
@@ -107,14 +107,14 @@ func TestFollower_RefusesProposalsOutOfOrder(t *testing.T) {
 }
 
 func TestFollower_Commit_WaitsForTheDisk(t *testing.T) {
-	_, step := learn(history(5, 5), true)
+	_, step := newTestFollower(history(5, 5), true)
 	z := wire.MakeZxid(1, 7)
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
-	if out := step(fromLeader(&peermsg.Commit{JoinID: 9, Zxid: z})); said[Commit](out) != nil {
+	step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
+	if out := step(fromLeader(&peermsg.Commit{JoinAttemptID: 9, Zxid: z})); firstEffect[Commit](out) != nil {
 		t.Fatalf("effects = %v, want no Commit before the record is durable", out)
 	}
 	out := step(Logged{z - 1})
-	if c := said[Commit](out); c == nil || len(c.Records) != 1 {
+	if c := firstEffect[Commit](out); c == nil || len(c.Records) != 1 {
 		t.Fatalf("effects = %v, want a Commit of one record", out)
 	}
 	if ack, ok := told[*peermsg.Ack](out, 1); !ok || ack.Zxid != z-1 {
@@ -123,34 +123,34 @@ func TestFollower_Commit_WaitsForTheDisk(t *testing.T) {
 }
 
 func TestFollower_Observer_DoesNotAck(t *testing.T) {
-	_, step := learn(history(5, 5), false)
+	_, step := newTestFollower(history(5, 5), false)
 	z := wire.MakeZxid(1, 6)
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Committed: z, Entries: records(z, 1).Entries}))
+	step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Committed: z, Entries: records(z, 1).Entries}))
 	out := step(Logged{z})
 	if _, acks := told[*peermsg.Ack](out, 1); acks {
 		t.Fatal("the observer sent an Ack")
 	}
-	if _, ok := told[*peermsg.ObserverAck](out, 1); !ok || said[Commit](out) == nil {
+	if _, ok := told[*peermsg.ObserverAck](out, 1); !ok || firstEffect[Commit](out) == nil {
 		t.Fatalf("effects = %v, want an ObserverAck and a Commit", out)
 	}
 }
 
 func TestFollower_AcceptsRolloverEpochOnce(t *testing.T) {
-	_, step := learn(history(5, 5), true)
-	step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2}))
+	_, step := newTestFollower(history(5, 5), true)
+	step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2}))
 	step(AcceptedEpochStored{2})
-	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 2}))
+	step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 2}))
 	step(CurrentEpochStored{2})
-	if out := step(fromLeader(&peermsg.UpToDate{JoinID: 9})); said[Serve](out) == nil || said[Serve](out).Epoch != 2 {
+	if out := step(fromLeader(&peermsg.UpToDate{JoinAttemptID: 9})); firstEffect[Serve](out) == nil || firstEffect[Serve](out).Epoch != 2 {
 		t.Fatalf("effects = %v, want Serve in epoch 2", out)
 	}
-	if out := step(fromLeader(&peermsg.EpochRollover{JoinID: 9, Epoch: 3})); said[SetAcceptedEpoch](out) == nil {
+	if out := step(fromLeader(&peermsg.EpochRollover{JoinAttemptID: 9, Epoch: 3})); firstEffect[SetAcceptedEpoch](out) == nil {
 		t.Fatalf("effects = %v, want the rollover epoch to be accepted", out)
 	}
 	if ack, ok := told[*peermsg.AckEpochRollover](step(AcceptedEpochStored{3}), 1); !ok || !ack.OK {
 		t.Fatal("the rollover epoch was not accepted")
 	}
-	if ack, ok := told[*peermsg.AckEpochRollover](step(fromLeader(&peermsg.EpochRollover{JoinID: 9, Epoch: 3})), 1); !ok || ack.OK {
+	if ack, ok := told[*peermsg.AckEpochRollover](step(fromLeader(&peermsg.EpochRollover{JoinAttemptID: 9, Epoch: 3})), 1); !ok || ack.OK {
 		t.Fatal("the rollover epoch was accepted twice")
 	}
 }
@@ -158,14 +158,14 @@ func TestFollower_AcceptsRolloverEpochOnce(t *testing.T) {
 // TestFollower_MarksLogIntactWhenUpToDate: on joining its first quorum, a follower reports its log as intact once that
 // flag is durable.
 func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
-	_, step := learn(Position{}, true)
-	step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 1}))
+	_, step := newTestFollower(Position{}, true)
+	step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 1}))
 	step(AcceptedEpochStored{1})
-	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 1}))
+	step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 1}))
 	if m, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{1}), 1); !ok || m.LogIntact {
 		t.Fatalf("AckNewLeader before UpToDate = %+v, want LogIntact to be false", m)
 	}
-	if e := said[SetCurrentEpoch](step(fromLeader(&peermsg.UpToDate{JoinID: 9}))); e == nil || !e.LogIntact {
+	if e := firstEffect[SetCurrentEpoch](step(fromLeader(&peermsg.UpToDate{JoinAttemptID: 9}))); e == nil || !e.LogIntact {
 		t.Fatalf("effect after UpToDate = %v, want the log to be marked intact", e)
 	}
 	if m, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{1}), 1); !ok || !m.LogIntact {
@@ -174,14 +174,14 @@ func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
 }
 
 func TestFollower_IgnoresMessagesFromOtherServersOrJoinAttempts(t *testing.T) {
-	_, step := learn(history(5, 5), true)
-	if out := step(fromLeader(&peermsg.Leave{JoinID: 8})); len(out) != 0 {
+	_, step := newTestFollower(history(5, 5), true)
+	if out := step(fromLeader(&peermsg.Leave{JoinAttemptID: 8})); len(out) != 0 {
 		t.Fatalf("a message for another join attempt was handled: %v", out)
 	}
-	if out := step(Received{From: 3, Message: &peermsg.Leave{JoinID: 9}}); len(out) != 0 {
+	if out := step(Received{From: 3, Message: &peermsg.Leave{JoinAttemptID: 9}}); len(out) != 0 {
 		t.Fatalf("a message from a server other than the leader was handled: %v", out)
 	}
-	if out := step(Tick{2 * time.Second}); said[RoleEnded](out) == nil {
+	if out := step(Tick{2 * time.Second}); firstEffect[RoleEnded](out) == nil {
 		t.Fatalf("ignored messages postponed the timeout: %v", out)
 	}
 }
@@ -189,8 +189,8 @@ func TestFollower_IgnoresMessagesFromOtherServersOrJoinAttempts(t *testing.T) {
 func TestFollower_RejectsServersThatTryToFollowIt(t *testing.T) {
 	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 9}, Position{}, nil)
 	for _, from := range []wire.ServerID{1, 3} {
-		out := f.Step(Received{From: from, Message: &peermsg.FollowerInfo{JoinID: 7}}, nil)
-		if no, told := told[*peermsg.Leave](out, from); !told || no.JoinID != 7 {
+		out := f.Step(Received{From: from, Message: &peermsg.FollowerInfo{JoinAttemptID: 7}}, nil)
+		if no, told := told[*peermsg.Leave](out, from); !told || no.JoinAttemptID != 7 {
 			t.Errorf("want a Leave with join id 7 for server %d, got %+v", from, out)
 		}
 	}

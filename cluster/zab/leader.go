@@ -27,12 +27,12 @@ type Options struct {
 	MembershipChanged bool
 	// ClusterVersion is the highest cluster version that this server supports; 0 means schema.MaxClusterVersion.
 	ClusterVersion uint8
-	// HoldClusterVersion pins the cluster version until an operator finalizes the upgrade: see FinalizeRequest.
-	HoldClusterVersion bool
+	// PinClusterVersion pins the cluster version until an operator finalizes the upgrade: see FinalizeUpgradeRequest.
+	PinClusterVersion bool
 	// ClusterID is the cluster id to assign if the ensemble has none yet.
 	ClusterID string
 	// TenureID is a random number that identifies this period of leadership, which may span several epochs. See
-	// peermsg.Tenure.
+	// peermsg.LeaderTenure.
 	TenureID uint64
 	// InitTimeout bounds how long discovery and synchronization may make no progress. QuorumTimeout bounds the wait for
 	// a quorum to join.
@@ -50,9 +50,9 @@ type Options struct {
 	CommitDelayMinWriters int
 }
 
-// lastCounter is the default of Options.RolloverCounter. It leaves 2^20 zxids for requests that arrive during the
+// defaultRolloverCounter is the default of Options.RolloverCounter. It leaves 2^20 zxids for requests that arrive during the
 // rollover.
-const lastCounter = 1<<32 - 1<<20
+const defaultRolloverCounter = 1<<32 - 1<<20
 
 // Leader is the Zab state machine of the leading server, from its election until it steps down. It routes events to its
 // components and enforces the timeouts. Each component has one job, embeds the shared tenure, and lists the components
@@ -76,7 +76,7 @@ type Leader struct {
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
 func NewLeader(o Options, pos Position) *Leader {
 	if o.RolloverCounter == 0 {
-		o.RolloverCounter = lastCounter
+		o.RolloverCounter = defaultRolloverCounter
 	}
 	o.ClusterVersion = cmp.Or(o.ClusterVersion, schema.MaxClusterVersion)
 	t := &tenure{o: o, pos: pos, learnerSet: newLearnerSet()}
@@ -111,9 +111,9 @@ func (l *Leader) Epoch() wire.Epoch { return l.epoch }
 // Serving reports whether the leader is established, and has not begun to step down.
 func (l *Leader) Serving() bool { return l.phase == broadcasting && !l.handover.started }
 
-// CarryOver returns the in-memory state that this server's next role starts from.
-func (l *Leader) CarryOver() CarryOver {
-	return CarryOver{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.clusterVersion, l.pipeline.state.config}
+// RetainedState returns the in-memory state that this server's next role starts from.
+func (l *Leader) RetainedState() RetainedState {
+	return RetainedState{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.clusterVersion, l.pipeline.state.config}
 }
 
 // LeaderStats describes a leader's learners and pending syncs.
@@ -127,7 +127,7 @@ type LeaderStats struct {
 // Stats counts the learners and the waiting syncs.
 func (l *Leader) Stats() LeaderStats {
 	c := LeaderStats{Learners: len(l.learners)}
-	for _, all := range [][]ask{l.readIndex.current, l.readIndex.waiting} {
+	for _, all := range [][]verifyRequest{l.readIndex.current, l.readIndex.waiting} {
 		for _, a := range all {
 			if _, learner := a.ticket.(*learner); !learner {
 				c.PendingSyncs++
@@ -191,7 +191,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	case OwnDigest:
 		return l.digests.onOwnDigest(e, out)
 	case ReconfigValidated:
-		return l.reconfig.onServersChecked(e, out)
+		return l.reconfig.onValidated(e, out)
 	case SetRecordFlags:
 		l.o.Flags = e.Flags
 		return out
@@ -212,26 +212,26 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	l.now = max(l.now, e.Now)
 	switch m := e.Message.(type) {
 	case *peermsg.FollowerInfo:
-		if m.JoinID <= l.joins[e.From] {
+		if m.JoinAttemptID <= l.joins[e.From] {
 			// Ignore an older join attempt: messages queued before this server was elected can arrive after newer ones.
 			return out
 		}
-		l.joins[e.From] = m.JoinID
+		l.joins[e.From] = m.JoinAttemptID
 		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
 		// A Leave in the other direction only ends this server's own attempt to join the sender.
-		if m.JoinID.MatchesDirection(e.From, l.o.Self) {
-			l.joins[e.From] = max(l.joins[e.From], m.JoinID)
+		if m.JoinAttemptID.IsForLearnerAndLeader(e.From, l.o.Self) {
+			l.joins[e.From] = max(l.joins[e.From], m.JoinAttemptID)
 		}
 	}
 	n := l.learners[e.From]
-	if n == nil || n.join != joinOf(e.Message) {
+	if n == nil || n.join != learnerJoinID(e.Message) {
 		return out // ignore a message from an earlier attempt to join
 	}
 	l.lastProgress, n.heard = l.now, l.now
 	switch m := e.Message.(type) {
 	case *peermsg.TenureHistory:
-		n.history = m.History
+		n.history = m.EpochHistory
 	case *peermsg.AckEpoch:
 		return l.discovery.onAckEpoch(n, m, out)
 	case *peermsg.AckNewLeader:
@@ -247,7 +247,7 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	case *peermsg.Digest:
 		return l.digests.onDigest(n, m, out)
 	case *peermsg.MemoryReport:
-		n.filled = MemoryUsage{Percent: int(min(m.UsedPercent, math.MaxInt32)), Full: m.Full}
+		n.memoryUsage = MemoryUsage{Percent: int(min(m.UsedPercent, math.MaxInt32)), Full: m.Full}
 	case *peermsg.PauseWritesAck:
 		n.pause = pauseConfirmed
 	case *peermsg.TransferLeadership:
@@ -258,35 +258,35 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	return out
 }
 
-// joinOf returns the join attempt that a learner's message belongs to, or 0 for other messages.
-func joinOf(m peermsg.PeerMessage) peermsg.JoinID {
+// learnerJoinID returns the join attempt that a learner's message belongs to, or 0 for other messages.
+func learnerJoinID(m peermsg.PeerMessage) peermsg.JoinAttemptID {
 	switch m := m.(type) {
 	case *peermsg.TenureHistory:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.AckEpoch:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.AckNewLeader:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Ack:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.ObserverAck:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.VerifyLeaderAck:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.AckEpochRollover:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Digest:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.MemoryReport:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.TransferLeadership:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.PauseWritesAck:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.Leave:
-		return m.JoinID
+		return m.JoinAttemptID
 	case *peermsg.SnapshotCredit: // acknowledges a snapshot chunk, and matters here only as a sign of life
-		return m.JoinID
+		return m.JoinAttemptID
 	}
 	return 0
 }
@@ -315,7 +315,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		if why == "" {
 			continue
 		}
-		out = append(out, Send{id, &peermsg.Leave{JoinID: l.learners[id].join, Reason: why}})
+		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: l.learners[id].join, Reason: why}})
 		if out = l.onDisconnected(id, out); l.phase == ended {
 			return out
 		}

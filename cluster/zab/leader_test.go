@@ -10,8 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// term is a leader under test, with the effects of its last step.
-type term struct {
+// leaderFixture is a leader under test, with the effects of its last step.
+type leaderFixture struct {
 	t   *testing.T
 	l   *Leader
 	out []Effect
@@ -24,7 +24,7 @@ func history(n, k uint32) Position {
 		p.CommittedZxid = 0
 	}
 	if n > k {
-		p.Tail = []*Batch{records(wire.MakeZxid(1, k+1), int(n-k))}
+		p.UnappliedBatches = []*Batch{records(wire.MakeZxid(1, k+1), int(n-k))}
 	}
 	return p
 }
@@ -40,22 +40,22 @@ func records(first wire.Zxid, n int) *Batch {
 	return b
 }
 
-func lead(t *testing.T, voters int, p Position) *term {
+func lead(t *testing.T, voters int, p Position) *leaderFixture {
 	o := Options{Self: 1, InitTimeout: time.Second, QuorumTimeout: time.Second, SyncTimeout: time.Second, WindowBytes: 1 << 20, CacheBytes: 1 << 20, ClusterID: "e"}
 	for id := range voters {
 		p.Config.Voters = append(p.Config.Voters, wire.ServerID(id+1))
 	}
-	r := &term{t: t, l: NewLeader(o, p)}
+	r := &leaderFixture{t: t, l: NewLeader(o, p)}
 	r.step(Start{})
 	return r
 }
 
-func (r *term) step(e Event) *term {
+func (r *leaderFixture) step(e Event) *leaderFixture {
 	r.out = r.l.Step(e, nil)
 	return r
 }
 
-func (r *term) heard(from wire.ServerID, m peermsg.PeerMessage) *term {
+func (r *leaderFixture) heard(from wire.ServerID, m peermsg.PeerMessage) *leaderFixture {
 	if _, joins := m.(*peermsg.FollowerInfo); joins {
 		delete(r.l.joins, from) // in these tests, a rejoining server reuses its JoinID
 	}
@@ -64,8 +64,8 @@ func (r *term) heard(from wire.ServerID, m peermsg.PeerMessage) *term {
 
 // info returns a server's FollowerInfo. The server id doubles as the JoinID.
 func info(id wire.ServerID, p Position) *peermsg.FollowerInfo {
-	return &peermsg.FollowerInfo{JoinID: peermsg.JoinID(id), Voter: true, NeedSnapshot: p.NeedSnapshot, AcceptedEpoch: p.AcceptedEpoch, LogPosition: p.LogPosition(),
-		CommittedZxid: p.CommittedZxid, EpochEnds: p.EpochEnds}
+	return &peermsg.FollowerInfo{JoinAttemptID: peermsg.JoinAttemptID(id), Voter: true, NeedSnapshot: p.NeedSnapshot, AcceptedEpoch: p.AcceptedEpoch, LogPosition: p.LogPosition(),
+		CommittedZxid: p.CommittedZxid, LastZxidPerEpoch: p.EpochEnds}
 }
 
 // TestLeader_IgnoresEarlierJoinAttempts: a message of an earlier attempt may arrive after the server has rejoined or
@@ -73,10 +73,10 @@ func info(id wire.ServerID, p Position) *peermsg.FollowerInfo {
 func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 	p := history(5, 0)
 	r := lead(t, 3, p).heard(3, info(3, p))
-	hears := func(m peermsg.PeerMessage, want peermsg.JoinID) {
+	hears := func(m peermsg.PeerMessage, want peermsg.JoinAttemptID) {
 		t.Helper()
 		r.step(Received{From: 2, Message: m})
-		got := peermsg.JoinID(0)
+		got := peermsg.JoinAttemptID(0)
 		if n := r.l.learners[2]; n != nil {
 			got = n.join
 		}
@@ -84,15 +84,17 @@ func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 			t.Errorf("after %T, server 2 follows in attempt %d, want %d", m, got, want)
 		}
 	}
-	joins := func(n peermsg.JoinID) peermsg.PeerMessage {
+	joins := func(n peermsg.JoinAttemptID) peermsg.PeerMessage {
 		m := info(2, p)
-		m.JoinID = peermsg.NewJoinID(2, r.l.o.Self, n<<8)
+		m.JoinAttemptID = peermsg.NewJoinAttemptID(2, r.l.o.Self, n<<8)
 		return m
 	}
-	leaves := func(n peermsg.JoinID) peermsg.PeerMessage {
-		return &peermsg.Leave{JoinID: peermsg.NewJoinID(2, r.l.o.Self, n<<8)}
+	leaves := func(n peermsg.JoinAttemptID) peermsg.PeerMessage {
+		return &peermsg.Leave{JoinAttemptID: peermsg.NewJoinAttemptID(2, r.l.o.Self, n<<8)}
 	}
-	at := func(n peermsg.JoinID) peermsg.JoinID { return peermsg.NewJoinID(2, r.l.o.Self, n<<8) }
+	at := func(n peermsg.JoinAttemptID) peermsg.JoinAttemptID {
+		return peermsg.NewJoinAttemptID(2, r.l.o.Self, n<<8)
+	}
 	hears(joins(2), at(2))
 	hears(joins(1), at(2))
 	hears(leaves(1), at(2))
@@ -102,34 +104,36 @@ func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 	hears(leaves(5), 0)
 	hears(joins(4), 0)
 	// This Leave refers to the leader's own earlier attempt to join server 2.
-	hears(&peermsg.Leave{JoinID: peermsg.NewJoinID(r.l.o.Self, 2, 9<<8)}, 0)
+	hears(&peermsg.Leave{JoinAttemptID: peermsg.NewJoinAttemptID(r.l.o.Self, 2, 9<<8)}, 0)
 	hears(joins(6), at(6))
 	r.step(PeerDisconnected{2})
 	hears(joins(1), at(1)) // server 2's clock has been set back
 }
 
 // follow makes a server join the leader and go through discovery and synchronization until it serves.
-func (r *term) follow(id wire.ServerID, p Position) *term { return r.joins(info(id, p), p) }
+func (r *leaderFixture) follow(id wire.ServerID, p Position) *leaderFixture {
+	return r.joins(info(id, p), p)
+}
 
-func (r *term) joins(m *peermsg.FollowerInfo, p Position) *term {
-	id := wire.ServerID(m.JoinID)
+func (r *leaderFixture) joins(m *peermsg.FollowerInfo, p Position) *leaderFixture {
+	id := wire.ServerID(m.JoinAttemptID)
 	r.heard(id, m)
 	r.step(AcceptedEpochStored{r.l.Epoch()})
-	r.heard(id, &peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
+	r.heard(id, &peermsg.AckEpoch{JoinAttemptID: peermsg.JoinAttemptID(id), Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
 	r.step(CurrentEpochStored{r.l.Epoch()})
-	return r.heard(id, &peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: r.l.pipeline.proposed, LogIntact: p.LogIntact})
+	return r.heard(id, &peermsg.AckNewLeader{JoinAttemptID: peermsg.JoinAttemptID(id), Zxid: r.l.pipeline.proposed, LogIntact: p.LogIntact})
 }
 
 // confirm makes a server acknowledge every VerifyLeader that it is sent.
-func (r *term) confirm(id wire.ServerID) *term {
+func (r *leaderFixture) confirm(id wire.ServerID) *leaderFixture {
 	for r.l.readIndex.inProgress {
-		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.readIndex.round})
+		r.heard(id, &peermsg.VerifyLeaderAck{JoinAttemptID: peermsg.JoinAttemptID(id), Round: r.l.readIndex.round})
 	}
 	return r
 }
 
-// said returns the first effect of a type, or nil if there is none.
-func said[E Effect](out []Effect) *E {
+// firstEffect returns the first effect of a type, or nil if there is none.
+func firstEffect[E Effect](out []Effect) *E {
 	for _, f := range out {
 		if f, ok := f.(E); ok {
 			return &f
@@ -163,7 +167,7 @@ func submit(n int) Submit {
 func TestLeader_StepsDownWhenOutvoted(t *testing.T) {
 	// A disconnect with the leader's own id means that a quorum follows another leader.
 	outvoted := PeerDisconnected{Peer: 1}
-	if r := lead(t, 3, Position{}).step(outvoted); said[RoleEnded](r.out) == nil {
+	if r := lead(t, 3, Position{}).step(outvoted); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader kept waiting for learners: %v", r.out)
 	}
 	if r := lead(t, 3, Position{}).follow(2, Position{}).step(outvoted); len(r.out) != 0 {
@@ -174,10 +178,10 @@ func TestLeader_StepsDownWhenOutvoted(t *testing.T) {
 func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
 	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
-	if said[Serve](r.out) == nil {
+	if firstEffect[Serve](r.out) == nil {
 		t.Fatalf("the leader is not serving: %v", r.out)
 	}
-	if r.step(submit(1)); said[SetAcceptedEpoch](r.out) == nil {
+	if r.step(submit(1)); firstEffect[SetAcceptedEpoch](r.out) == nil {
 		t.Fatalf("no rollover started although the zxid counter is nearly exhausted: %v", r.out)
 	}
 	r.step(submit(9)) // epoch 1 has too few zxids left for these
@@ -185,10 +189,10 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 		t.Fatalf("last proposed zxid = %v, want %v", r.l.pipeline.proposed, last+1)
 	}
 	r.step(AcceptedEpochStored{2})
-	if want := wire.MakeZxid(2, 9); r.l.pipeline.proposed != want || said[Serve](r.out) == nil {
+	if want := wire.MakeZxid(2, 9); r.l.pipeline.proposed != want || firstEffect[Serve](r.out) == nil {
 		t.Fatalf("proposed %v, want %v: %v", r.l.pipeline.proposed, want, r.out)
 	}
-	if r.step(Logged{last + 1}).step(Flush{}); r.l.pipeline.pendingBatch != nil || said[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
+	if r.step(Logged{last + 1}).step(Flush{}); r.l.pipeline.pendingBatch != nil || firstEffect[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
 		t.Fatalf("the new epoch does not begin with OpNewEpoch: %v", r.out)
 	}
 }
@@ -204,7 +208,7 @@ func TestLeader_ZxidCounterStartsAtOneInEachEpoch(t *testing.T) {
 
 func TestLeader_AckEpochCountsOnlyIfNewlyAccepted(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).heard(2, info(2, history(5, 5))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}})
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}})
 	if r.l.phase != discovering {
 		t.Fatal("the leader counted an epoch acceptance that may have been for another leader")
 	}
@@ -228,8 +232,8 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 			for _, id := range c.others {
 				r.heard(id, info(id, history(5, 5)))
 			}
-			r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: c.has})
-			if over := said[RoleEnded](r.out) != nil; over != c.over {
+			r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: c.has})
+			if over := firstEffect[RoleEnded](r.out) != nil; over != c.over {
 				t.Fatalf("role ended = %v, want %v", over, c.over)
 			}
 		})
@@ -241,8 +245,8 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
-	if r.step(PeerDisconnected{Peer: 3}); said[RoleEnded](r.out) == nil {
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
+	if r.step(PeerDisconnected{Peer: 3}); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader did not step down for server 2: %v", r.out)
 	}
 }
@@ -254,12 +258,12 @@ func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
 	for now, z := time.Duration(0), wire.MakeZxid(2, 1); now <= 3*time.Second; now, z = now+500*time.Millisecond, z+1 {
 		r.step(submit(1)).step(Flush{Now: now})
-		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z})
 		if now <= time.Second {
 			r.step(Logged{z - 1}) // the disk makes progress, so it is slow but not hung
 		}
 		r.step(Tick{Now: now})
-		if over := said[RoleEnded](r.out) != nil; over != (now > 2*time.Second) {
+		if over := firstEffect[RoleEnded](r.out) != nil; over != (now > 2*time.Second) {
 			t.Fatalf("after %v: role ended = %v, want that only after 2s", now, over)
 		} else if over {
 			return
@@ -277,7 +281,7 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 		if r.l.pipeline.proposed == r.l.pipeline.committed { // the followers' clients got replies and write again
 			r.step(submit(5)).step(Flush{})
 		}
-		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.pipeline.sealed()})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.sealed()})
 		own++
 		r.step(Logged{own}).step(Flush{})
 		most = max(most, r.l.pipeline.window.bytes)
@@ -288,7 +292,7 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 	for r.l.pipeline.applied < r.l.pipeline.proposed {
 		before := r.l.pipeline.applied
 		r.step(Logged{r.l.pipeline.sealed()}).step(Flush{})
-		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).step(Flush{})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).step(Flush{})
 		if r.l.pipeline.applied == before {
 			t.Fatalf("applied zxid stays at %v with %v proposed, want it to advance", before, r.l.pipeline.proposed)
 		}
@@ -299,18 +303,18 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 func TestLeader_StepsDownIfAVoterHasAcceptedALaterEpoch(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 5, p).heard(2, info(2, p)).follow(3, p)
-	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: p.LastZxid, LogIntact: true})
+	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: p.LastZxid, LogIntact: true})
 	r.l.o.RolloverCounter = 1
-	if r.step(submit(1)); said[SetAcceptedEpoch](r.out) == nil {
+	if r.step(submit(1)); firstEffect[SetAcceptedEpoch](r.out) == nil {
 		t.Fatalf("no rollover to epoch 3 started: %v", r.out)
 	}
 	p.AcceptedEpoch = 3
 	observer := info(9, p)
 	observer.Voter = false
-	if r.heard(9, observer); said[RoleEnded](r.out) != nil {
+	if r.heard(9, observer); firstEffect[RoleEnded](r.out) != nil {
 		t.Fatalf("the role ended because observer 9 had accepted the rollover epoch: %v", r.out)
 	}
-	if r.heard(4, info(4, p)); said[RoleEnded](r.out) == nil {
+	if r.heard(4, info(4, p)); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role continued although server 4 may have accepted epoch 3 from another leader: %v", r.out)
 	}
 }
@@ -324,18 +328,18 @@ func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 	p.AcceptedEpoch, p.CurrentEpoch = 3, 3
 	observer := info(9, p)
 	observer.Voter = false
-	if r.heard(9, observer); said[RoleEnded](r.out) == nil {
+	if r.heard(9, observer); firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role continued although observer 9 had entered epoch 3 with another leader: %v", r.out)
 	}
 }
 
 func TestLeader_IgnoresAckNewLeaderBeforeTheSyncPoint(t *testing.T) {
 	r := lead(t, 3, history(5, 3)).heard(2, info(2, history(3, 3))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true}).step(CurrentEpochStored{2})
-	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: wire.MakeZxid(1, 3)}); r.l.Serving() {
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true}).step(CurrentEpochStored{2})
+	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 3)}); r.l.Serving() {
 		t.Fatal("the leader is serving before a quorum has its history")
 	}
-	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: wire.MakeZxid(1, 5)}); !r.l.Serving() {
+	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 5)}); !r.l.Serving() {
 		t.Fatal("the leader is not serving")
 	}
 }
@@ -346,14 +350,14 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 	if r := lead(t, 3, empty).follow(2, empty); !r.l.Serving() {
 		t.Error("two of three empty servers did not bootstrap")
 	}
-	if r := lead(t, 3, empty).heard(2, info(2, full)); said[RoleEnded](r.out) == nil {
+	if r := lead(t, 3, empty).heard(2, info(2, full)); firstEffect[RoleEnded](r.out) == nil {
 		t.Error("an empty server leads one with data")
 	}
 	if r := lead(t, 3, full).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
 		t.Error("a server that may have lost records counts for the quorum")
 	}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != serving {
+	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != serving {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
 	if r := lead(t, 3, Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
@@ -370,11 +374,13 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 // count until a quorum has verified the leader.
 func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	empty, full := Position{LostLog: true}, history(5, 0)
-	for name, joined := range map[string]func() *term{
-		"with data": func() *term { return lead(t, 3, full).heard(3, info(3, full)).follow(2, full).follow(3, empty) },
-		"in a first term": func() *term {
-			r := lead(t, 3, empty).follow(2, empty).follow(3, empty).step(CurrentEpochStored{1}).heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
-			r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: wire.MakeZxid(1, 1)})
+	for name, joined := range map[string]func() *leaderFixture{
+		"with data": func() *leaderFixture {
+			return lead(t, 3, full).heard(3, info(3, full)).follow(2, full).follow(3, empty)
+		},
+		"in a first term": func() *leaderFixture {
+			r := lead(t, 3, empty).follow(2, empty).follow(3, empty).step(CurrentEpochStored{1}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+			r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 1)})
 			return r.follow(3, empty)
 		},
 	} {
@@ -386,18 +392,18 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 			t.Errorf("%s: %d syncs are pending, and no client asked for one", name, n)
 		}
 		r.step(submit(1)).step(Flush{}).step(Logged{r.l.LastProposed()})
-		if r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.LastProposed()}); r.l.LastCommitted() == r.l.LastProposed() {
+		if r.heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.LastProposed()}); r.l.LastCommitted() == r.l.LastProposed() {
 			t.Errorf("%s: a record was committed with the wiped server's Ack", name)
 		}
-		if r.step(PeerDisconnected{2}); said[RoleEnded](r.out) == nil {
+		if r.step(PeerDisconnected{2}); firstEffect[RoleEnded](r.out) == nil {
 			t.Errorf("%s: the leader kept its role with only the wiped server", name)
 		}
 		r = joined()
-		r.confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed})
+		r.confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed})
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); !serves {
 			t.Errorf("%s: the wiped server is not serving: %v", name, r.out)
 		}
-		if r.step(PeerDisconnected{2}); said[RoleEnded](r.out) != nil {
+		if r.step(PeerDisconnected{2}); firstEffect[RoleEnded](r.out) != nil {
 			t.Errorf("%s: the server does not count although a quorum has confirmed the leader: %v", name, r.out)
 		}
 	}
@@ -413,7 +419,7 @@ func TestLeader_SynchronizesWipedVoterDuringEpochRollover(t *testing.T) {
 	if r.l.Epoch() != 2 {
 		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
-	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || said[RoleEnded](r.out) != nil {
+	if r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || firstEffect[RoleEnded](r.out) != nil {
 		t.Errorf("got epoch %d and %v, want the leader to continue in epoch 3", r.l.Epoch(), r.out)
 	}
 }
@@ -423,24 +429,24 @@ func TestLeader_SurvivesWipedVoterDisconnectingDuringEpochRollover(t *testing.T)
 	full, empty := history(5, 0), Position{LostLog: true}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
-	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true})
+	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 3, NewlyAccepted: true})
 	if r.step(PeerDisconnected{3}).step(AcceptedEpochStored{3}); r.l.Epoch() != 2 {
 		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
 }
 
 // TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed: a server with an empty log must not enter the epoch
-// before a quorum has verified the leader, because from then on it counts as having lost nothing (EnteredEpochEmpty).
+// before a quorum has verified the leader, because from then on it counts as having lost nothing (HasEpochButEmptyLog).
 func TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed(t *testing.T) {
 	intact, empty := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}, Position{LostLog: true}
-	for name, joined := range map[string]func() *term{
-		"while it leads": func() *term {
+	for name, joined := range map[string]func() *leaderFixture{
+		"while it leads": func() *leaderFixture {
 			return lead(t, 3, intact).heard(3, info(3, intact)).follow(2, intact).heard(3, info(3, empty))
 		},
-		"while the term begins": func() *term { return lead(t, 3, intact).heard(3, info(3, empty)).follow(2, intact) },
+		"while the term begins": func() *leaderFixture { return lead(t, 3, intact).heard(3, info(3, empty)).follow(2, intact) },
 	} {
 		r := joined()
-		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.Epoch(), NewlyAccepted: true, LogPosition: empty.LogPosition()})
+		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: r.l.Epoch(), NewlyAccepted: true, LogPosition: empty.LogPosition()})
 		if _, enters := told[*peermsg.NewLeader](r.out, 3); enters {
 			t.Errorf("%s: the wiped server got NewLeader, although it may have followed a later leader", name)
 		}
@@ -455,8 +461,8 @@ func TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed(t *testing.T) {
 func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 	empty := Position{}
 	r := lead(t, 3, empty).heard(3, info(3, empty)).follow(2, empty)
-	enter := said[SetCurrentEpoch](r.out)
-	if enter == nil || !enter.LogIntact || said[Serve](r.out) == nil {
+	enter := firstEffect[SetCurrentEpoch](r.out)
+	if enter == nil || !enter.LogIntact || firstEffect[Serve](r.out) == nil {
 		t.Fatalf("the leader did not mark its log as intact and serve: %v", r.out)
 	}
 	proposed := func() bool {
@@ -470,7 +476,7 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 	if r.step(CurrentEpochStored{1}); proposed() {
 		t.Fatal("proposed although only the leader's log is intact")
 	}
-	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true}); !proposed() || r.l.LastProposed() != wire.MakeZxid(1, 1) {
+	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true}); !proposed() || r.l.LastProposed() != wire.MakeZxid(1, 1) {
 		t.Fatal("nothing proposed although a quorum has intact logs")
 	}
 }
@@ -478,13 +484,13 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 // TestLeader_BootstrapsWithTwoOfThree: two servers commit records and answer syncs before the third has started.
 func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 	r := lead(t, 3, Position{LostLog: true}).follow(2, Position{LostLog: true}).step(CurrentEpochStored{1})
-	r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
-	r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: wire.MakeZxid(1, 1)})
+	r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+	r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 1)})
 	if r.l.LastCommitted() != wire.MakeZxid(1, 1) {
 		t.Errorf("committed up to %v, want 0x100000001", r.l.LastCommitted())
 	}
-	r.step(Sync{Ticket: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round})
-	if said[SyncPoint](r.out) == nil {
+	r.step(Sync{Token: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: r.l.readIndex.round})
+	if firstEffect[SyncPoint](r.out) == nil {
 		t.Errorf("the sync was not answered: %v", r.out)
 	}
 }
@@ -493,7 +499,7 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 // pending batch.
 func TestLeader_KeepsLoggedButUnappliedRecordsAfterSteppingDown(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5)).step(submit(1)).step(Flush{}).step(submit(1))
-	if tail := r.l.CarryOver().Tail; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(2, 1) {
+	if tail := r.l.RetainedState().UnappliedBatches; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(2, 1) {
 		t.Fatalf("carried-over batches = %v, want one that ends at 0x200000001", tail)
 	}
 }

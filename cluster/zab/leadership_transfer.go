@@ -23,10 +23,10 @@ func (TransferLeadership) event() {}
 
 // requestTransfer asks the leader to transfer leadership, if the leader's release understands the request.
 func (f *Follower) requestTransfer(to wire.ServerID, out []Effect) []Effect {
-	m := &peermsg.TransferLeadership{JoinID: f.m.JoinID, Server: to}
-	understood := f.m.LeaderVersion >= schema.ClusterVersionTransferTo
+	m := &peermsg.TransferLeadership{JoinAttemptID: f.m.JoinID, Server: to}
+	understood := f.m.LeaderClusterVersion >= schema.ClusterVersionLeaderTransferTarget
 	if to == f.m.Self { // older leaders assume that the sender is the target
-		understood = f.m.Voter && f.m.LeaderVersion >= peermsg.MinClusterVersion(m)
+		understood = f.m.Voter && f.m.LeaderClusterVersion >= peermsg.MinClusterVersion(m)
 	}
 	if !f.serving || !understood {
 		return out
@@ -42,7 +42,7 @@ func (t *tenure) transferTo(to wire.ServerID, out []Effect) []Effect {
 	}
 	for _, id := range t.order {
 		other := t.learners[id]
-		m := &peermsg.TransferLeadership{JoinID: other.join, Server: n.id}
+		m := &peermsg.TransferLeadership{JoinAttemptID: other.join, Server: n.id}
 		if other != n && other.voter && min(t.o.ClusterVersion, other.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})
 		}

@@ -41,40 +41,40 @@ const (
 
 // learner is the leader's view of a follower or observer, like Progress in etcd/raft.
 type learner struct {
-	id           wire.ServerID
-	join         peermsg.JoinID
-	voter        bool
-	lostLog      bool // a voter that may have lost records that it had acknowledged
-	logIntact    bool // the learner has durably marked its log as intact
-	differs      bool // the learner's tree may be wrong, so it gets a snapshot before it serves
-	diverged     bool // the learner has applied records that the leader's history lacks
-	info         *peermsg.FollowerInfo
-	history      peermsg.History
-	stage        stage
-	promise      promise
-	acceptedNext bool      // the learner has accepted the next epoch during an epoch rollover
-	acked        wire.Zxid // the last zxid that the learner has acknowledged
+	id            wire.ServerID
+	join          peermsg.JoinAttemptID
+	voter         bool
+	lostLog       bool // a voter that may have lost records that it had acknowledged
+	logIntact     bool // the learner has durably marked its log as intact
+	needsSnapshot bool // the learner's tree may be wrong, so it gets a snapshot before it serves
+	diverged      bool // the learner has applied records that the leader's history lacks
+	info          *peermsg.FollowerInfo
+	history       peermsg.EpochHistory
+	stage         stage
+	promise       promise
+	acceptedNext  bool      // the learner has accepted the next epoch during an epoch rollover
+	acked         wire.Zxid // the last zxid that the learner has acknowledged
 
-	syncPoint    wire.Zxid  // the zxid that the learner must have been sent before NewLeader
-	enters       wire.Epoch // the epoch to send in NewLeader
-	cursor       wire.Zxid  // the last zxid sent to the learner
-	knowsHistory bool       // the learner has been sent the leader's current epoch history
-	excess       bool       // the learner's log has records that the leader lacks, and must be truncated
-	told         wire.Zxid  // the highest commit point sent to the learner
-	toldQuorum   wire.Zxid  // the highest zxid that the learner may apply ahead of its own log
-	awaited      wire.Zxid  // the last record that a client of the learner is waiting for
-	source       source
-	flight       []flight      // proposals sent and not acknowledged
-	bytes        int           // total size of the unacknowledged proposals
-	answered     time.Duration // when the learner last acknowledged, or its oldest open proposal was sent
-	heard        time.Duration
-	due          wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
-	since        time.Duration
+	syncPoint        wire.Zxid  // the zxid that the learner must have been sent before NewLeader
+	newLeaderEpoch   wire.Epoch // the epoch to send in NewLeader
+	cursor           wire.Zxid  // the last zxid sent to the learner
+	knowsHistory     bool       // the learner has been sent the leader's current epoch history
+	needsTruncate    bool       // the learner's log has records that the leader lacks, and must be truncated
+	commitSent       wire.Zxid  // the highest commit point sent to the learner
+	quorumCommitSent wire.Zxid  // the highest zxid that the learner may apply ahead of its own log
+	awaited          wire.Zxid  // the last record that a client of the learner is waiting for
+	source           source
+	flight           []flight      // proposals sent and not acknowledged
+	bytes            int           // total size of the unacknowledged proposals
+	answered         time.Duration // when the learner last acknowledged, or its oldest open proposal was sent
+	heard            time.Duration
+	due              wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
+	since            time.Duration
 	// confirmed is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
-	confirmed uint64
-	digest    *uint64     // the learner's answer to the current digest request, or nil
-	filled    MemoryUsage // the learner's last reported memory usage
-	pause     pauseState
+	confirmed   uint64
+	digest      *uint64     // the learner's answer to the current digest request, or nil
+	memoryUsage MemoryUsage // the learner's last reported memory usage
+	pause       pauseState
 }
 
 // flight is a Propose message that has not been acknowledged.

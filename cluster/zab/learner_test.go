@@ -16,10 +16,10 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 	r := lead(t, 3, p).follow(2, p)
 	for range 30 {
 		r.step(submit(2)).step(Flush{})
-		r.step(Logged{r.l.LastProposed()}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.LastProposed()})
+		r.step(Logged{r.l.LastProposed()}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.LastProposed()})
 	}
 	r.heard(3, info(3, p))
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
+	r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
 	var sent []*peermsg.Propose
 	for _, f := range r.out {
 		if m, ok := f.(Send); ok && m.To == 3 {
@@ -41,12 +41,12 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 	p := history(9, 9)
 	r := lead(t, 3, p).heard(2, info(2, history(3, 2))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true})
-	read := said[ReadLog](r.out)
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true})
+	read := firstEffect[ReadLog](r.out)
 	if _, cut := told[*peermsg.Truncate](r.out, 2); cut || read == nil || read.After != wire.MakeZxid(1, 3) {
 		t.Fatalf("effects = %v, want a log read after 0x100000003, and no Truncate", r.out)
 	}
-	if r.step(LogRead{Peer: 2, JoinID: 2, Trimmed: true}); said[SendSnapshot](r.out) == nil {
+	if r.step(LogRead{Peer: 2, JoinID: 2, Trimmed: true}); firstEffect[SendSnapshot](r.out) == nil {
 		t.Fatalf("effects = %v, want SendSnapshot", r.out)
 	}
 }
@@ -55,10 +55,10 @@ func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 // receives new ones.
 func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	p := Position{AcceptedEpoch: 3, CurrentEpoch: 3, LastZxid: wire.MakeZxid(3, 1), CommittedZxid: wire.MakeZxid(1, 4),
-		EpochEnds: []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)}, Tail: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
+		EpochEnds: []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)}, UnappliedBatches: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
 	other := Position{AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: wire.MakeZxid(2, 7), CommittedZxid: wire.MakeZxid(1, 4), EpochEnds: []wire.Zxid{wire.MakeZxid(2, 7), wire.MakeZxid(1, 5)}}
 	r := lead(t, 3, p).heard(2, info(2, other)).step(AcceptedEpochStored{4})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 4, NewlyAccepted: true, LogPosition: other.LogPosition()})
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 4, NewlyAccepted: true, LogPosition: other.LogPosition()})
 	cut, ok := told[*peermsg.Truncate](r.out, 2)
 	if !ok || cut.After != wire.MakeZxid(1, 5) {
 		t.Fatalf("effects = %v, want a Truncate after 0x100000005", r.out)
@@ -74,7 +74,7 @@ func TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot(t *testing.T) {
 	p := history(5, 4)
 	p.NeedSnapshot = true
 	r := lead(t, 3, history(5, 4)).follow(2, p)
-	if !r.l.Serving() || said[SendSnapshot](r.out) == nil {
+	if !r.l.Serving() || firstEffect[SendSnapshot](r.out) == nil {
 		t.Fatalf("effects = %v, want a serving leader that sends a snapshot", r.out)
 	}
 	if _, ok := told[*peermsg.UpToDate](r.out, 2); ok {
@@ -86,17 +86,17 @@ func TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot(t *testing.T) {
 // were restored from a backup or from old disks. It gets a snapshot at once, since appending later epochs to its log
 // would leave its tree different from theirs.
 func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
-	begun := peermsg.History{{First: 1, Number: 10}}
+	begun := peermsg.EpochHistory{{First: 1, Number: 10}}
 	for name, c := range map[string]struct {
 		applied uint32
-		history peermsg.History
+		history peermsg.EpochHistory
 		forked  bool
 	}{
 		"the same":          {5, begun, false},
 		"unknown terms":     {5, nil, false},
 		"more records":      {9, nil, true},
-		"another epoch 1":   {5, peermsg.History{{First: 1, Number: 11}}, true},
-		"fewer, of another": {3, peermsg.History{{First: 1, Number: 11}}, true},
+		"another epoch 1":   {5, peermsg.EpochHistory{{First: 1, Number: 11}}, true},
+		"fewer, of another": {3, peermsg.EpochHistory{{First: 1, Number: 11}}, true},
 	} {
 		p := history(5, 5)
 		p.History = begun
@@ -104,10 +104,10 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		own := history(c.applied, c.applied)
 		m := info(3, own)
 		m.ClusterVersion = schema.MaxClusterVersion
-		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: c.history})
-		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
+		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: c.history})
+		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)
-		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.LearnerZxid != own.CommittedZxid || f.LeaderZxid != r.l.pipeline.proposed) {
+		if told != c.forked || (firstEffect[SendSnapshot](r.out) != nil) != c.forked || told && (f.LearnerZxid != own.CommittedZxid || f.LeaderZxid != r.l.pipeline.proposed) {
 			t.Errorf("%s: got %v, want LogDiverged and a snapshot: %t", name, r.out, c.forked)
 		}
 	}
@@ -125,15 +125,15 @@ func TestLeader_StepsDownIfDivergedLearnerIsNeeded(t *testing.T) {
 		if third {
 			r.heard(3, info(3, restored))
 		}
-		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 3, NewlyAccepted: true, LogPosition: former.LogPosition()})
-		if over := said[RoleEnded](r.out); (over == nil) != third || over != nil && !over.SuspendCandidacy {
+		r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 3, NewlyAccepted: true, LogPosition: former.LogPosition()})
+		if over := firstEffect[RoleEnded](r.out); (over == nil) != third || over != nil && !over.SuspendCandidacy {
 			t.Fatalf("third server present = %v: effects = %v, want a step-down only without it", third, r.out)
 		}
 		if !third {
 			continue
 		}
-		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true, LogPosition: restored.LogPosition()})
-		if enter := said[SetCurrentEpoch](r.out); enter == nil || enter.ClusterID != "e" {
+		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 3, NewlyAccepted: true, LogPosition: restored.LogPosition()})
+		if enter := firstEffect[SetCurrentEpoch](r.out); enter == nil || enter.ClusterID != "e" {
 			t.Errorf("SetCurrentEpoch = %+v, want the restored ensemble's cluster id", enter)
 		}
 	}
@@ -149,17 +149,17 @@ func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
 		if !voter {
 			m = info(4, full)
 		}
-		id := wire.ServerID(m.JoinID)
+		id := wire.ServerID(m.JoinAttemptID)
 		if r.heard(id, m); voter {
-			if said[RoleEnded](r.out) == nil {
+			if firstEffect[RoleEnded](r.out) == nil {
 				t.Errorf("the empty leader did not step down: %v", r.out)
 			}
 			continue
 		}
-		r.heard(id, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: 2, NewlyAccepted: true, LogPosition: full.LogPosition()})
-		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: empty.LogPosition()})
-		r.step(CurrentEpochStored{2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
-		if _, leaves := told[*peermsg.Leave](r.out, id); !leaves || !r.l.Serving() || said[SendSnapshot](r.out) != nil {
+		r.heard(id, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: 2, NewlyAccepted: true, LogPosition: full.LogPosition()})
+		r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: empty.LogPosition()})
+		r.step(CurrentEpochStored{2}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+		if _, leaves := told[*peermsg.Leave](r.out, id); !leaves || !r.l.Serving() || firstEffect[SendSnapshot](r.out) != nil {
 			t.Errorf("effects = %v, want an observer with data to be rejected", r.out)
 		}
 	}
@@ -173,8 +173,8 @@ func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 		now := time.Duration(i) * 100 * time.Millisecond
 		r.step(submit(2)).step(Flush{Now: now})
 		r.step(Logged{r.l.pipeline.proposed})
-		r.step(Received{From: 2, Message: &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed}, Now: now})
-		r.step(Received{From: 3, Message: &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now})
+		r.step(Received{From: 2, Message: &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed}, Now: now})
+		r.step(Received{From: 3, Message: &peermsg.Ack{JoinAttemptID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now})
 		r.step(Tick{Now: now})
 		if _, leaves := told[*peermsg.Leave](r.out, 2); leaves {
 			t.Fatalf("server 2 is up to date, but was dropped after %v", now)
@@ -194,13 +194,13 @@ func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
 	for range 9 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed})
 	}
 	r.step(Tick{}).step(PeerDisconnected{Peer: 2})
 	for i := range uint32(9) {
 		now := time.Duration(i) * 500 * time.Millisecond
-		r.step(Received{From: 3, Message: &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now}).step(Tick{Now: now})
-		if said[RoleEnded](r.out) != nil {
+		r.step(Received{From: 3, Message: &peermsg.Ack{JoinAttemptID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now}).step(Tick{Now: now})
+		if firstEffect[RoleEnded](r.out) != nil {
 			t.Fatalf("the role ended after %v: %v", now, r.out)
 		}
 	}
@@ -212,15 +212,15 @@ func TestLeader_LearnerServesOnceItsMissingRecordsAreAllCached(t *testing.T) {
 	p, old := history(5, 5), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
 	r.l.o.WindowBytes, r.l.o.CacheBytes = 1, 1
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
+	r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
 	for range 9 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed})
 	}
 	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(1, 4), 2).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); ok {
 		t.Fatal("NewLeader was sent with nine records missing")
 	}
-	r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: p.LastZxid}).step(Flush{})
+	r.heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: p.LastZxid}).step(Flush{})
 	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(2, 1), 9).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); !ok {
 		t.Fatalf("no NewLeader was sent although the learner has all records: %v", r.out)
@@ -232,11 +232,11 @@ func TestLeader_LearnerServesOnceItsMissingRecordsAreAllCached(t *testing.T) {
 func TestLeader_DoesNotCountLearnerReceivingASnapshotAsServing(t *testing.T) {
 	p, old := history(9, 9), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
-	if r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}); said[SendSnapshot](r.out) == nil || !r.l.QuorumServes() {
+	r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
+	if r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}); firstEffect[SendSnapshot](r.out) == nil || !r.l.QuorumIsServing() {
 		t.Fatalf("server 3 got no snapshot, or server 2 was not counted: %v", r.out)
 	}
-	if r.step(PeerDisconnected{Peer: 2}); said[RoleEnded](r.out) != nil || r.l.QuorumServes() {
+	if r.step(PeerDisconnected{Peer: 2}); firstEffect[RoleEnded](r.out) != nil || r.l.QuorumIsServing() {
 		t.Fatalf("the leader counted server 3 as serving, or stepped down: %v", r.out)
 	}
 }

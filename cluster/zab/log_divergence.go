@@ -15,7 +15,7 @@ import (
 
 // SetEpochHistory persists which leader tenure wrote each epoch of this server's log, including the epochs of records
 // that it is about to append.
-type SetEpochHistory struct{ History peermsg.History }
+type SetEpochHistory struct{ History peermsg.EpochHistory }
 
 // LogDiverged reports that this server has committed records, up to LearnerZxid, that the leader's history lacks. That
 // history ends at LeaderZxid. The leader's snapshot is about to replace this server's data.
@@ -24,11 +24,11 @@ type LogDiverged struct{ LearnerZxid, LeaderZxid wire.Zxid }
 func (SetEpochHistory) effect() {}
 func (LogDiverged) effect()     {}
 
-// MayHoldOnlyCopy reports whether this server may hold the only copy of committed records even though no leader has
+// MayHoldOnlyCopyOfWrites reports whether this server may hold the only copy of committed records even though no leader has
 // sent LogDiverged. Records committed in standalone mode, or by a release that stores no tenure history, look like a
 // prefix of the leader's history, and only the digests reveal the difference. So it is true after a digest mismatch,
 // and for a formerly standalone server until it has joined an ensemble.
-func (p *Position) MayHoldOnlyCopy() bool {
+func (p *Position) MayHoldOnlyCopyOfWrites() bool {
 	return p.NeedSnapshot && !p.Imported || p.WasStandalone() && p.ClusterID == ""
 }
 
@@ -39,7 +39,7 @@ func (p *Position) WasStandalone() bool {
 
 // continuesFrom reports whether a log with history h is known to have had the record z: a later tenure is marked as
 // continuing from z, or from a later record of the same epoch.
-func continuesFrom(h peermsg.History, z wire.Zxid) bool {
+func continuesFrom(h peermsg.EpochHistory, z wire.Zxid) bool {
 	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch() && h[i-1].First == h[i].First; i -= 2 {
 		if last := wire.Zxid(h[i-1].Number); last.Epoch() <= z.Epoch() {
 			return last >= z
@@ -59,10 +59,10 @@ func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
 func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 	if s.pipeline.proposed == 0 {
 		why := fmt.Sprintf("the follower has committed %v, and no server of this quorum has any data", n.info.CommittedZxid)
-		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: why}}))
+		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: why}}))
 	}
 	n.stage, n.answered = syncing, s.now
-	if m := (&peermsg.LogDiverged{JoinID: n.join, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+	if m := (&peermsg.LogDiverged{JoinAttemptID: n.join, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{n.id, m})
 	}
 	return s.sendSnapshot(n, out)
@@ -71,7 +71,7 @@ func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 // extendHistory adds the new epoch to the tenure history. Each learner is sent the history again before its first
 // record of that epoch.
 func (r *rollover) extendHistory(out []Effect) []Effect {
-	r.pipeline.history = r.pipeline.history.Append(peermsg.Tenure{First: r.epoch, Number: r.o.TenureID})
+	r.pipeline.history = r.pipeline.history.Append(peermsg.LeaderTenure{First: r.epoch, Number: r.o.TenureID})
 	for _, n := range r.learners {
 		n.knowsHistory = false
 	}
@@ -80,7 +80,7 @@ func (r *rollover) extendHistory(out []Effect) []Effect {
 
 // sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
 func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
-	m := &peermsg.TenureHistory{JoinID: n.join, History: r.pipeline.history}
+	m := &peermsg.TenureHistory{JoinAttemptID: n.join, EpochHistory: r.pipeline.history}
 	if n.knowsHistory || min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
 		return out
 	}

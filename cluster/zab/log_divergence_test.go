@@ -23,7 +23,7 @@ func TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites(t *testing.T) {
 		"has joined, and differs":      {Position{EpochEnds: []wire.Zxid{later, alone}, ClusterID: "e", NeedSnapshot: true}, true},
 		"was never alone, and differs": {Position{EpochEnds: []wire.Zxid{later}, ClusterID: "e", NeedSnapshot: true}, true},
 	} {
-		if got := c.MayHoldOnlyCopy(); got != c.want {
+		if got := c.MayHoldOnlyCopyOfWrites(); got != c.want {
 			t.Errorf("MayHoldOnlyCopy() of a server that %s = %t, want %t", name, got, c.want)
 		}
 	}
@@ -33,7 +33,7 @@ func TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites(t *testing.T) {
 // from that copy until epoch 1 was trimmed from its logs. A server with later records of that epoch is still
 // distinguished from one that merely lags.
 func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
-	begun := peermsg.History{{First: 1, Number: 10}}
+	begun := peermsg.EpochHistory{{First: 1, Number: 10}}
 	copied := history(5, 5)
 	copied.History = begun
 	second := lead(t, 3, copied).follow(2, history(5, 5))
@@ -45,8 +45,8 @@ func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
 		own := history(applied, applied)
 		m := info(3, own)
 		m.ClusterVersion = schema.MaxClusterVersion
-		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: begun})
-		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
+		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: begun})
+		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		if _, told := told[*peermsg.LogDiverged](r.out, 3); told != forked {
 			t.Errorf("with %d records: got %v, want LogDiverged = %t", applied, r.out, forked)
 		}

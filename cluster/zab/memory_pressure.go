@@ -31,9 +31,9 @@ const lowFromPercent = 20
 func (m *memoryPressure) update() {
 	full, most := m.usage.Full, m.usage.Percent
 	for _, n := range m.learners {
-		full, most = full || n.voter && n.filled.Full, max(most, n.filled.Percent)
+		full, most = full || n.voter && n.memoryUsage.Full, max(most, n.memoryUsage.Percent)
 	}
-	m.refuses = full && !m.hasQuorum(!m.usage.Full, func(n *learner) bool { return n.stage == serving && !n.filled.Full })
+	m.refuses = full && !m.hasQuorum(!m.usage.Full, func(n *learner) bool { return n.stage == serving && !n.memoryUsage.Full })
 	m.low = most >= lowFromPercent
 }
 
@@ -43,20 +43,20 @@ func (l *Leader) IsMemoryFull() (refuses bool, full []wire.ServerID) {
 		full = append(full, l.o.Self)
 	}
 	for _, id := range l.order {
-		if n := l.learners[id]; n.voter && n.filled.Full {
+		if n := l.learners[id]; n.voter && n.memoryUsage.Full {
 			full = append(full, id)
 		}
 	}
-	return l.memory.refuses && l.version.active >= schema.ClusterVersionMemory, full
+	return l.memory.refuses && l.version.active >= schema.ClusterVersionMemoryAlarm, full
 }
 
 // flags returns the flags of a new record.
 func (m *memoryPressure) flags() schema.RecordFlags {
 	flags := m.o.Flags
-	if m.refuses && m.version.active >= schema.ClusterVersionMemory {
+	if m.refuses && m.version.active >= schema.ClusterVersionMemoryAlarm {
 		flags |= schema.FlagMemoryFull
 	}
-	if m.low && m.version.active >= schema.ClusterVersionMemory {
+	if m.low && m.version.active >= schema.ClusterVersionMemoryAlarm {
 		flags |= schema.FlagMemoryLow
 	}
 	return flags
@@ -65,10 +65,10 @@ func (m *memoryPressure) flags() schema.RecordFlags {
 // reportMemory sends this server's memory usage to the leader, if it has changed and the cluster version allows the
 // message.
 func (f *Follower) reportMemory(e MemoryUsage, out []Effect) []Effect {
-	m := &peermsg.MemoryReport{JoinID: f.m.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
-	if !f.serving || f.state.clusterVersion < peermsg.MinClusterVersion(m) || f.filled == e {
+	m := &peermsg.MemoryReport{JoinAttemptID: f.m.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
+	if !f.serving || f.state.clusterVersion < peermsg.MinClusterVersion(m) || f.reportedMemory == e {
 		return out
 	}
-	f.filled = e
+	f.reportedMemory = e
 	return append(out, Send{f.m.Leader, m})
 }

@@ -12,21 +12,21 @@ import (
 // quorum.
 func TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
+	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
 	marked := func() bool {
 		t.Helper()
 		r.step(submit(1)).step(Flush{})
-		a := said[Append](r.out)
+		a := firstEffect[Append](r.out)
 		if a == nil {
 			t.Fatal("nothing is proposed")
 		}
 		last := a.Batch.Last()
-		r.step(Logged{last}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: last}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: last})
+		r.step(Logged{last}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: last}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: last})
 		return a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0
 	}
 	own := MemoryUsage{}
 	full := func(id wire.ServerID, is bool) {
-		r.heard(id, &peermsg.MemoryReport{JoinID: peermsg.JoinID(id), UsedPercent: 91, Full: is})
+		r.heard(id, &peermsg.MemoryReport{JoinAttemptID: peermsg.JoinAttemptID(id), UsedPercent: 91, Full: is})
 	}
 	for i, c := range []struct {
 		change func()
@@ -52,9 +52,9 @@ func TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull(t *testing.T) {
 // an older binary would apply the writes that the others reject.
 func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).joins(reads(2, p, true, schema.ClusterVersionMemory-1), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
-	r.heard(3, &peermsg.MemoryReport{JoinID: 3, Full: true}).step(MemoryUsage{95, true}).step(submit(1)).step(Flush{})
-	if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0 {
+	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.ClusterVersionMemoryAlarm-1), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
+	r.heard(3, &peermsg.MemoryReport{JoinAttemptID: 3, Full: true}).step(MemoryUsage{95, true}).step(submit(1)).step(Flush{})
+	if a := firstEffect[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0 {
 		t.Errorf("append = %+v, want a record without FlagMemoryFull", a)
 	}
 	if refuses, _ := r.l.IsMemoryFull(); refuses {
@@ -67,9 +67,9 @@ func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
 func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
 	for percent, want := range map[uint64]bool{lowFromPercent - 1: false, lowFromPercent: true} {
 		p := history(5, 5)
-		r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
-		r.heard(3, &peermsg.MemoryReport{JoinID: 3, UsedPercent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
-		if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
+		r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
+		r.heard(3, &peermsg.MemoryReport{JoinAttemptID: 3, UsedPercent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
+		if a := firstEffect[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
 			t.Errorf("at %d percent: got %+v, want FlagMemoryLow = %t", percent, a, want)
 		}
 	}

@@ -31,7 +31,7 @@ type pipeline struct {
 	tail         queue         // records appended but not yet applied
 	window       window
 	ends         []wire.Zxid // last record proposed in each epoch, newest first
-	history      peermsg.History
+	history      peermsg.EpochHistory
 	pendingBatch *Batch      // records that have a zxid, and have not been sent or logged yet
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
@@ -44,11 +44,11 @@ type pipeline struct {
 // newPipeline returns the pipeline of a leader that has just been elected.
 func newPipeline(t *tenure) *pipeline {
 	pos := t.pos
-	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, tail: slices.Clone(pos.Tail),
+	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, tail: slices.Clone(pos.UnappliedBatches),
 		window: window{low: pos.CommittedZxid}, ends: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), acked: make(map[wire.ServerID]wire.Zxid)}
-	p.delay.fewest = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
+	p.delay.minWriters = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
 	p.noteEnd(pos.LastZxid)
-	for _, b := range pos.Tail {
+	for _, b := range pos.UnappliedBatches {
 		p.window.add(b)
 	}
 	return p
@@ -80,9 +80,9 @@ func (p *pipeline) full() bool {
 	case 0:
 		return false
 	case 1:
-		return n < someRecords
+		return n < mediumBatchRecords
 	default:
-		return n < manyRecords
+		return n < largeBatchRecords
 	}
 }
 
@@ -107,7 +107,7 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 	}
 	i := slices.IndexFunc(p.ends, func(end wire.Zxid) bool { return end.Epoch() <= applied.Epoch() })
 	if i < 0 { // the leader's log does not reach back that far
-		return p.history.IsAbandoned(applied)
+		return p.history.WasDiscardedByLaterLeader(applied)
 	}
 	return p.ends[i] < applied
 }
@@ -119,6 +119,6 @@ func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	if last := n.info.LastZxid; n.hasUnverifiedImport() && continuesFrom(p.history, last) && !p.history.DivergesAt(n.history, last.Epoch()) {
 		return last
 	}
-	ends := slices.DeleteFunc(slices.Clone(n.info.EpochEnds), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
-	return common(p.ends, ends, n.info.CommittedZxid)
+	ends := slices.DeleteFunc(slices.Clone(n.info.LastZxidPerEpoch), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
+	return lastCommonZxid(p.ends, ends, n.info.CommittedZxid)
 }

@@ -49,7 +49,7 @@ func (p *progressReporter) send(out []Effect) []Effect {
 	p.sentAt, p.learnerLost = p.now, false
 	all := p.all()
 	for _, id := range p.order {
-		m := &peermsg.ProgressReport{JoinID: p.learners[id].join, Learners: all}
+		m := &peermsg.ProgressReport{JoinAttemptID: p.learners[id].join, Learners: all}
 		if p.supportedVersion(id) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})
 		}

@@ -14,7 +14,7 @@ func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
 	r.follow(3, p).step(submit(3)).step(Flush{})
 	last := wire.MakeZxid(2, 3)
-	r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: last}).step(Logged{last}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, 1)})
+	r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: last}).step(Logged{last}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: wire.MakeZxid(2, 1)})
 	r.step(Tick{Now: 2}).step(Tick{Now: 5})
 	by := map[wire.ServerID]peermsg.LearnerProgress{}
 	for _, s := range r.l.Stats().Progress {
@@ -32,7 +32,7 @@ func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 // a follower passes them to its driver.
 func TestProgress_IsReportedToLearners(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, 4), p)
+	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, 4), p)
 	r.step(Tick{Now: progressInterval})
 	m, ok := told[*peermsg.ProgressReport](r.out, 2)
 	if !ok || len(m.Learners) != 2 || m.Learners[0] != (peermsg.LearnerProgress{Server: 2, Serving: true, AckedZxid: p.LastZxid}) {
@@ -44,12 +44,12 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 	if _, again := told[*peermsg.ProgressReport](r.step(Tick{Now: progressInterval + 1}).out, 2); again {
 		t.Error("a progress report was sent again before progressInterval had passed")
 	}
-	_, step := learn(p, true)
-	if s := said[ProgressReport](step(fromLeader(m))); s != nil {
+	_, step := newTestFollower(p, true)
+	if s := firstEffect[ProgressReport](step(fromLeader(m))); s != nil {
 		t.Error("a progress report for an earlier join attempt was accepted")
 	}
-	m.JoinID = 9
-	if s := said[ProgressReport](step(fromLeader(m))); s == nil || len(s.Learners) != 2 {
+	m.JoinAttemptID = 9
+	if s := firstEffect[ProgressReport](step(fromLeader(m))); s == nil || len(s.Learners) != 2 {
 		t.Errorf("the follower reported %+v, want two learners", s)
 	}
 }

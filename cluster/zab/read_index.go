@@ -16,13 +16,13 @@ type readIndex struct {
 	round      uint64 // number of the latest heartbeat round that verifies the leadership
 	inProgress bool   // the latest round still lacks a quorum of acknowledgements
 	// Invariant: a round answers only requests that arrived before it started.
-	current []ask // answered by the current round
-	waiting []ask // requests that arrived during the current round, and wait for the next
+	current []verifyRequest // answered by the current round
+	waiting []verifyRequest // requests that arrived during the current round, and wait for the next
 }
 
-// ask is a request that waits for a VerifyLeader round. It is either a client's sync, with the zxid that it must
+// verifyRequest is a request that waits for a VerifyLeader round. It is either a client's sync, with the zxid that it must
 // observe, or, if ticket is a *learner, the admission of a voter that may have lost its log.
-type ask struct {
+type verifyRequest struct {
 	ticket any
 	zxid   wire.Zxid
 }
@@ -38,7 +38,7 @@ func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 	case r.phase == retiring:
 		return out
 	}
-	r.waiting = append(r.waiting, ask{e.Ticket, r.pipeline.proposed})
+	r.waiting = append(r.waiting, verifyRequest{e.Token, r.pipeline.proposed})
 	return r.startRound(out)
 }
 
@@ -51,7 +51,7 @@ func (r *readIndex) startRound(out []Effect) []Effect {
 	r.round++
 	for _, id := range r.order {
 		if n := r.learners[id]; n.voter && n.stage == serving {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.round}})
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: r.round}})
 		}
 	}
 	return r.finishRoundIfQuorum(out)
@@ -87,7 +87,7 @@ func (r *readIndex) continueRound(out []Effect) []Effect {
 	}
 	for _, id := range r.order {
 		if n := r.learners[id]; n.voter && n.stage == serving && n.confirmed < r.round {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.round}})
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: r.round}})
 		}
 	}
 	return r.finishRoundIfQuorum(out)

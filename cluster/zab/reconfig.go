@@ -30,7 +30,7 @@ type (
 	ValidateReconfig struct{ Request schema.Record }
 	// ReconfigValidated is the result of ValidateReconfig: the old and new membership, or an error.
 	ReconfigValidated struct {
-		schema.ChangeServers
+		schema.MembershipChange
 		Err wire.ErrorCode
 		// Denied is true if the client lacks permission to reconfigure.
 		Denied bool
@@ -68,7 +68,7 @@ type reconfigurer struct {
 type change struct {
 	request        schema.Record
 	asked          bool // ValidateReconfig has been sent
-	lists          schema.ChangeServers
+	lists          schema.MembershipChange
 	to             quorum.Config // the new configuration; empty until the request has been validated
 	round          uint64        // the heartbeat round that probes the new voters; 0 before validation
 	since          time.Duration // when the request arrived, or was validated
@@ -87,7 +87,7 @@ func config(base quorum.Config, tail []*Batch) quorum.Config {
 			case wire.OpChangeServers:
 				base = changed(r)
 			case wire.OpReconfigured:
-				base.Unconfirmed = true
+				base.CommitMayBeUnknown = true
 			}
 		}
 	}
@@ -103,7 +103,7 @@ func changed(r *schema.Record) quorum.Config {
 
 // changedTo returns the joint configuration in an OpChangeServers record, and the new membership as text.
 func changedTo(r *schema.Record) (c quorum.Config, list string) {
-	lists, err := schema.DecodeChangeServers(r.Body)
+	lists, err := schema.DecodeMembershipChange(r.Body)
 	from, err1 := quorum.ParseConfig(lists.OldMembership)
 	to, err2 := quorum.ParseConfig(lists.NewMembership)
 	if err != nil || err1 != nil || err2 != nil {
@@ -161,16 +161,16 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 	return append(out, ValidateReconfig{r.change.request})
 }
 
-// onServersChecked handles ReconfigValidated: it rejects the change, or starts a round to probe the new membership.
-func (r *reconfigurer) onServersChecked(e ReconfigValidated, out []Effect) []Effect {
+// onValidated handles ReconfigValidated: it rejects the change, or starts a round to probe the new membership.
+func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 	if r.change == nil || !r.change.asked || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
 	to, err := quorum.ParseConfig(e.NewMembership)
-	r.change.lists, r.change.to, r.change.since, r.change.round = e.ChangeServers, to, r.now, 0
+	r.change.lists, r.change.to, r.change.since, r.change.round = e.MembershipChange, to, r.now, 0
 	switch {
 	case e.Err != wire.OK:
-	case err != nil || len(to.Voters) == 0 || r.change.clusterVersion < schema.ClusterVersionGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
+	case err != nil || len(to.Voters) == 0 || r.change.clusterVersion < schema.ClusterVersionQuorumGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
 		r.change.clusterVersion < schema.ClusterVersionMultiAddress && strings.Contains(e.OldMembership+e.NewMembership, "|"),
 		r.change.clusterVersion < schema.ClusterVersionSelfManaged && strings.Contains(e.NewMembership, "\nlast="):
 		e.Err = wire.BadArguments
@@ -188,7 +188,7 @@ func (r *reconfigurer) onServersChecked(e ReconfigValidated, out []Effect) []Eff
 	r.change.round = r.readIndex.round
 	for _, id := range r.order {
 		if n := r.learners[id]; n.stage == serving {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.readIndex.round}})
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: r.readIndex.round}})
 		}
 	}
 	return r.proposeChange(out)

@@ -14,9 +14,9 @@ const (
 	newList = "server.1=a:1:2:participant\nserver.4=d:1:2:participant\nserver.5=e:1:2:participant\n"
 )
 
-// changing returns the leader of voters 1 to 3, with a reconfig request in progress. Servers 4 and 5 are serving as
+// leaderInReconfig returns the leader of voters 1 to 3, with a reconfig request in progress. Servers 4 and 5 are serving as
 // non-voters.
-func changing(t *testing.T) *term {
+func leaderInReconfig(t *testing.T) *leaderFixture {
 	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}
 	r := lead(t, 3, p)
 	r.l.o.ReconfigEnabled = true
@@ -27,23 +27,23 @@ func changing(t *testing.T) *term {
 	}
 	r.step(Flush{})
 	r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}})
-	if said[ValidateReconfig](r.out) == nil {
+	if firstEffect[ValidateReconfig](r.out) == nil {
 		t.Fatalf("no ValidateReconfig among the effects: %v", r.out)
 	}
 	return r
 }
 
 // answers makes the given servers acknowledge the current VerifyLeader round.
-func (r *term) answers(ids ...wire.ServerID) *term {
+func (r *leaderFixture) answers(ids ...wire.ServerID) *leaderFixture {
 	for _, id := range ids {
-		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.readIndex.round})
+		r.heard(id, &peermsg.VerifyLeaderAck{JoinAttemptID: peermsg.JoinAttemptID(id), Round: r.l.readIndex.round})
 	}
 	return r
 }
 
-func (r *term) acks(z wire.Zxid, ids ...wire.ServerID) *term {
+func (r *leaderFixture) acks(z wire.Zxid, ids ...wire.ServerID) *leaderFixture {
 	for _, id := range ids {
-		r.heard(id, &peermsg.Ack{JoinID: peermsg.JoinID(id), Zxid: z})
+		r.heard(id, &peermsg.Ack{JoinAttemptID: peermsg.JoinAttemptID(id), Zxid: z})
 	}
 	return r
 }
@@ -51,7 +51,7 @@ func (r *term) acks(z wire.Zxid, ids ...wire.ServerID) *term {
 // TestReconfig_NeedsOldAndNewMajority: the change needs a majority of both the old and the new voters, and its reply
 // record needs only one of the new voters. Other requests wait until the change is committed.
 func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
-	r := changing(t).step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}})
+	r := leaderInReconfig(t).step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
 	if r.l.config.Next != nil {
 		t.Fatal("proposed before the new servers have answered")
 	}
@@ -84,13 +84,13 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 // TestReconfig_WaitsUntilNewVotersHaveCompleteLogs: new servers mark their logs as intact just after they start
 // serving.
 func TestReconfig_WaitsUntilNewVotersHaveCompleteLogs(t *testing.T) {
-	r := changing(t)
+	r := leaderInReconfig(t)
 	r.l.learners[4].logIntact, r.l.learners[5].logIntact = false, false
-	r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}}).answers(4, 5)
+	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}}).answers(4, 5)
 	if r.l.reconfig.change == nil || r.l.config.Next != nil {
 		t.Fatalf("got config %+v, want the change still pending: neither refused nor proposed", r.l.config)
 	}
-	r.heard(4, &peermsg.AckNewLeader{JoinID: 4, LogIntact: true})
+	r.heard(4, &peermsg.AckNewLeader{JoinAttemptID: 4, LogIntact: true})
 	if r.step(Tick{r.l.now}); r.l.config.Next == nil {
 		t.Fatal("reconfiguration not proposed although a quorum of the new voters is reachable with intact logs")
 	}
@@ -133,14 +133,14 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.asked; judged != c.judge {
 			t.Errorf("%s: the change was dry-run = %v, want %v", name, judged, c.judge)
 		}
-		if last := said[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
+		if last := firstEffect[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
 			t.Errorf("%s: the request is not refused: %+v", name, r.out)
 		}
 		before := r.l.version.active
 		if !c.judge || c.joins {
 			continue
 		}
-		r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: oldList}, Denied: true})
+		r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: oldList}, Denied: true})
 		if r.l.reconfig.change != nil || r.l.version.active != before || before >= schema.ClusterVersionReconfig {
 			t.Errorf("%s: an unauthorized client left the cluster version at %d, from %d; want no change", name, r.l.version.active, before)
 		}
@@ -153,12 +153,12 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 		verdict ReconfigValidated
 		want    wire.ErrorCode
 	}{
-		"no right": {ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}, Denied: true}, wire.NoAuth},
-		"unknown servers": {ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList,
+		"no right": {ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}, Denied: true}, wire.NoAuth},
+		"unknown servers": {ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList,
 			NewMembership: "server.8=h:1:2:participant\nserver.9=i:1:2:participant\n"}}, wire.NewConfigNoQuorum},
 		"an error": {ReconfigValidated{Err: wire.BadVersion}, wire.BadVersion},
 	} {
-		r := changing(t).step(c.verdict)
+		r := leaderInReconfig(t).step(c.verdict)
 		records := r.l.pipeline.pendingBatch.Records
 		answer, err := schema.DecodeReconfigResult(records[len(records)-1].Body)
 		if err != nil || answer.Err != c.want || r.l.reconfig.change != nil || r.l.config.Next != nil {
@@ -170,13 +170,13 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 // TestConfig_FollowsLoggedReconfigurations: the joint configuration applies once the change is logged, and the new one
 // alone once another record follows.
 func TestConfig_FollowsLoggedReconfigurations(t *testing.T) {
-	change := schema.Record{Op: wire.OpChangeServers, Body: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}.Encode()}
+	change := schema.Record{Op: wire.OpChangeServers, Body: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}.Encode()}
 	answer := schema.Record{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}
 	base := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	if c := config(base, []*Batch{{Records: []schema.Record{change}}}); !c.IsVoter(2) || !c.IsVoter(4) || c.Next == nil {
 		t.Errorf("config with the change as the last record = %+v, want a joint configuration", c)
 	}
-	if c := config(base, []*Batch{{Records: []schema.Record{change}}, {Records: []schema.Record{answer}}}); c.IsVoter(2) || !c.IsVoter(4) || !c.Unconfirmed {
+	if c := config(base, []*Batch{{Records: []schema.Record{change}}, {Records: []schema.Record{answer}}}); c.IsVoter(2) || !c.IsVoter(4) || !c.CommitMayBeUnknown {
 		t.Errorf("config after the reply record = %+v, want the new configuration, unconfirmed", c)
 	}
 }
@@ -187,7 +187,7 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 	for _, changed := range []bool{false, true} {
 		p := history(3, 3)
 		p.Config.Voters = []wire.ServerID{1}
-		r := &term{t: t, l: NewLeader(Options{Self: 1, MembershipChanged: changed}, p)}
+		r := &leaderFixture{t: t, l: NewLeader(Options{Self: 1, MembershipChanged: changed}, p)}
 		r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
 		if next := r.l.pipeline.proposed.Epoch() > p.LastZxid.Epoch(); next != changed {
 			t.Errorf("changed = %v: proposed %v after %v, want a new epoch only after a change", changed, r.l.pipeline.proposed, p.LastZxid)
@@ -202,7 +202,7 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 	if p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3"); err != nil {
 		t.Fatal(err)
 	}
-	r := &term{t: t, l: NewLeader(Options{Self: 1}, p)}
+	r := &leaderFixture{t: t, l: NewLeader(Options{Self: 1}, p)}
 	r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
 	if r.l.pipeline.proposed.Epoch() <= p.LastZxid.Epoch() {
 		t.Errorf("proposed %v after %v, want a new epoch", r.l.pipeline.proposed, p.LastZxid)
@@ -212,12 +212,12 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 // TestReconfig_PendingSyncAsksNewVoters: the membership changes during a VerifyLeader round, so the leader must ask the
 // new voters too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
-	r := changing(t)
-	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []ask{{ticket: "first"}}, []ask{{ticket: "second"}}
-	r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}})
+	r := leaderInReconfig(t)
+	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []verifyRequest{{ticket: "first"}}, []verifyRequest{{ticket: "second"}}
+	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
 	round := r.l.readIndex.round
-	r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3
-	out := r.heard(4, &peermsg.VerifyLeaderAck{JoinID: 4, Round: round}).out
+	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3
+	out := r.heard(4, &peermsg.VerifyLeaderAck{JoinAttemptID: 4, Round: round}).out
 	z, asked := r.l.pipeline.proposed, map[wire.ServerID]bool{}
 	for _, f := range append(out, r.step(Logged{z}).acks(z, 2, 4).out...) {
 		if s, ok := f.(Send); ok {

@@ -41,9 +41,9 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage < syncing || n.source == fromSnapshot {
 		return out
 	}
-	if why := OutdatedReason(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
+	if why := UnsupportedVersionReason(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
 		n.stage = joined
-		return append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: why}})
+		return append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: why}})
 	}
 	limit := r.pipeline.sealed()
 	if !n.voter {
@@ -72,12 +72,12 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage == syncing && n.cursor >= n.syncPoint && r.counts(n) && r.withinWindow(n) {
 		n.stage = entering
 		out = r.truncate(n, out)
-		out = append(out, Send{n.id, &peermsg.NewLeader{JoinID: n.join, Epoch: n.enters, ClusterID: r.pos.ClusterID}})
+		out = append(out, Send{n.id, &peermsg.NewLeader{JoinAttemptID: n.join, Epoch: n.newLeaderEpoch, ClusterID: r.pos.ClusterID}})
 	}
 	out = r.commitAhead(n, out)
-	if z := r.earlyCommit(n); n.stage == serving && n.told < z && n.cursor >= z {
-		n.told = z
-		out = append(out, Send{n.id, &peermsg.Commit{JoinID: n.join, Zxid: z}})
+	if z := r.earlyCommit(n); n.stage == serving && n.commitSent < z && n.cursor >= z {
+		n.commitSent = z
+		out = append(out, Send{n.id, &peermsg.Commit{JoinAttemptID: n.join, Zxid: z}})
 	}
 	return out
 }
@@ -94,12 +94,12 @@ func (r *replicator) send(n *learner, s *sealed, i int, limit wire.Zxid, out []E
 	for ; end < len(s.entries) && s.entries[end].Zxid <= limit; end++ {
 		size += len(s.entries[end].Data) + recordOverhead
 	}
-	return r.sendPropose(n, &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n), Entries: s.entries[i:end]}, size, out)
+	return r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n), Entries: s.entries[i:end]}, size, out)
 }
 
 // sendCatchUp proposes the records of several batches, up to limit.
 func (r *replicator) sendCatchUp(n *learner, limit wire.Zxid, out []Effect) []Effect {
-	m, size, at := &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n)}, 0, n.cursor
+	m, size, at := &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n)}, 0, n.cursor
 	for s, i := r.pipeline.window.after(at); s != nil && at < limit && size < catchUpChunkBytes; s, i = r.pipeline.window.after(at) {
 		for ; i < len(s.entries) && s.entries[i].Zxid <= limit && size < catchUpChunkBytes; i++ {
 			m.Entries = append(m.Entries, s.entries[i])
@@ -116,7 +116,7 @@ func (r *replicator) sendPropose(n *learner, m *peermsg.Propose, size int, out [
 	}
 	out = r.truncate(n, out)
 	n.cursor = m.Entries[len(m.Entries)-1].Zxid
-	n.told = max(n.told, min(m.Committed, n.cursor))
+	n.commitSent = max(n.commitSent, min(m.Committed, n.cursor))
 	n.flight = append(n.flight, flight{n.cursor, size, r.now})
 	n.bytes += size
 	return append(out, Send{n.id, m})
@@ -125,9 +125,9 @@ func (r *replicator) sendPropose(n *learner, m *peermsg.Propose, size int, out [
 // truncate sends a pending Truncate, then the tenure history. It is called only just before Propose or NewLeader, so
 // that a learner that turns out to need a snapshot keeps its log until the snapshot arrives.
 func (r *replicator) truncate(n *learner, out []Effect) []Effect {
-	if n.excess {
-		n.excess = false
-		out = append(out, Send{n.id, &peermsg.Truncate{JoinID: n.join, After: n.cursor}})
+	if n.needsTruncate {
+		n.needsTruncate = false
+		out = append(out, Send{n.id, &peermsg.Truncate{JoinAttemptID: n.join, After: n.cursor}})
 	}
 	return r.sendHistory(n, out)
 }
@@ -142,7 +142,7 @@ func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 	n.source = fromMemory
 	if e.Trimmed {
 		if n.stage == serving { // a serving learner must rejoin to get a snapshot
-			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: "the follower is too far behind"}})
+			out = append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: "the follower is too far behind"}})
 			return r.onDisconnected(n.id, out)
 		}
 		return r.sync.sendSnapshot(n, out)
@@ -152,7 +152,7 @@ func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 		size += len(e.Entries[k].Data) + recordOverhead
 	}
 	if k > 0 {
-		out = r.sendPropose(n, &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n), Entries: e.Entries[:k]}, size, out)
+		out = r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n), Entries: e.Entries[:k]}, size, out)
 	}
 	return r.replicate(n, out)
 }

@@ -102,14 +102,14 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 // records. Otherwise it waits until the Ack is overdue, and sets a flush timer for that time.
 func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
 	z := min(r.pipeline.committed, n.cursor)
-	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.toldQuorum) {
+	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.quorumCommitSent) {
 		return out
 	}
-	m := &peermsg.QuorumCommit{JoinID: n.join, Zxid: z}
+	m := &peermsg.QuorumCommit{JoinAttemptID: n.join, Zxid: z}
 	switch due := n.flight[0].sent + slowAck; {
 	case r.version.active < peermsg.MinClusterVersion(m):
-	case due <= r.now || n.awaited > max(n.acked, n.toldQuorum):
-		n.toldQuorum, n.told = z, max(n.told, z)
+	case due <= r.now || n.awaited > max(n.acked, n.quorumCommitSent):
+		n.quorumCommitSent, n.commitSent = z, max(n.commitSent, z)
 		return append(out, Send{n.id, m})
 	case r.ackTimer <= r.now: // one timer serves all learners, and is not moved for each write
 		r.ackTimer = due

@@ -10,7 +10,7 @@ import (
 )
 
 // servingThree returns the leader of voters 1 to 3 and observer 4, whose learners support the given cluster version.
-func servingThree(t *testing.T, version uint8) *term {
+func servingThree(t *testing.T, version uint8) *leaderFixture {
 	p := history(5, 5)
 	p.Config.Observers = []wire.ServerID{4}
 	r := lead(t, 3, p)
@@ -26,7 +26,7 @@ func servingThree(t *testing.T, version uint8) *term {
 func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
-	timer := said[FlushWithin](r.out)
+	timer := firstEffect[FlushWithin](r.out)
 	if _, sent := told[*peermsg.QuorumCommit](r.out, 3); sent || timer == nil || *timer != (FlushWithin{slowAck, SlowAckTimer}) {
 		t.Fatalf("effects = %v, want a timer and no QuorumCommit yet", r.out)
 	}
@@ -47,7 +47,7 @@ func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 
 func TestLeader_SendsNoQuorumCommitAtThePreviousClusterVersion(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.ClusterVersionPrevious).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
+	r := servingThree(t, schema.ClusterVersionOfPreviousRelease).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
 	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 		t.Errorf("got %+v, which the previous release cannot read", m)
 	}
@@ -69,15 +69,15 @@ func TestLeader_BoundsHowFarALearnersLogLags(t *testing.T) {
 }
 
 func TestFollower_AppliesAheadOfItsLogButDoesNotAck(t *testing.T) {
-	f, step := learn(history(5, 5), true)
+	f, step := newTestFollower(history(5, 5), true)
 	z := wire.MakeZxid(1, 7)
-	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(z-1, 3).Entries}))
-	out := step(fromLeader(&peermsg.QuorumCommit{JoinID: 9, Zxid: z}))
-	if f.Applied() != z || said[Send](out) != nil {
-		t.Fatalf("applied %v with effects %v, want %v and no message", f.Applied(), out, z)
+	step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Entries: records(z-1, 3).Entries}))
+	out := step(fromLeader(&peermsg.QuorumCommit{JoinAttemptID: 9, Zxid: z}))
+	if f.AppliedZxid() != z || firstEffect[Send](out) != nil {
+		t.Fatalf("applied %v with effects %v, want %v and no message", f.AppliedZxid(), out, z)
 	}
 	out = step(Logged{z - 1})
-	if ack, _ := told[*peermsg.Ack](out, 1); ack == nil || ack.Zxid != z-1 || said[Commit](out) != nil {
+	if ack, _ := told[*peermsg.Ack](out, 1); ack == nil || ack.Zxid != z-1 || firstEffect[Commit](out) != nil {
 		t.Errorf("effects = %v, want only an Ack of %v", out, z-1)
 	}
 }
@@ -131,8 +131,8 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 				if r.l.pipeline.committed == r.l.pipeline.proposed {
 					r.step(submit(1))
 				}
-				if down := said[StepDown](r.step(Flush{Now: now}).out); down != nil {
-					if !c.transfer || now < slowDiskTimeout || now > 2*slowDiskTimeout || down.To == 4 || said[SlowDisk](r.out) == nil {
+				if down := firstEffect[StepDown](r.step(Flush{Now: now}).out); down != nil {
+					if !c.transfer || now < slowDiskTimeout || now > 2*slowDiskTimeout || down.To == 4 || firstEffect[SlowDisk](r.out) == nil {
 						t.Errorf("effects after %v = %v; want a transfer to a voter: %v", now, r.out, c.transfer)
 					}
 					return
@@ -165,11 +165,11 @@ func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion)
 	r.l.o.CacheBytes, r.l.o.WindowBytes = 0, 1000
 	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)
-	if r.step(submit(1)).step(Flush{}); said[Append](r.out) != nil {
+	if r.step(submit(1)).step(Flush{}); firstEffect[Append](r.out) != nil {
 		t.Fatalf("effects = %v, want no Append while the log lags by more than the bound", r.out)
 	}
 	r.step(Shutdown{}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{Now: 2 * drainTimeout})
-	if said[RoleEnded](r.out) == nil {
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Errorf("effects = %v, want RoleEnded", r.out)
 	}
 }

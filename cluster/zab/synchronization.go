@@ -33,25 +33,25 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 		return s.replaceDiverged(n, out)
 	}
 	n.cursor = s.pipeline.lastCommon(n)
-	n.excess = n.cursor < n.info.LastZxid
+	n.needsTruncate = n.cursor < n.info.LastZxid
 	// The learner's imported tree includes records that the leader lacks, which truncating its log cannot undo.
-	stuck := n.excess && n.info.NeedSnapshot && n.info.CommittedZxid == 0
+	stuck := n.needsTruncate && n.info.NeedSnapshot && n.info.CommittedZxid == 0
 	if (stuck || !n.voter) && s.phase < broadcasting {
 		return out
 	}
-	n.differs = n.info.NeedSnapshot
+	n.needsSnapshot = n.info.NeedSnapshot
 	// Flush the pending batch, so that the sync point is a record that can be sent to the learner.
 	out = s.pipeline.seal(out)
-	n.stage, n.syncPoint, n.enters, n.answered = syncing, s.pipeline.proposed, s.epoch, s.now
+	n.stage, n.syncPoint, n.newLeaderEpoch, n.answered = syncing, s.pipeline.proposed, s.epoch, s.now
 	if !n.voter {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
 	}
-	n.told = n.info.CommittedZxid
+	n.commitSent = n.info.CommittedZxid
 	if stuck {
 		return s.sendSnapshot(n, out)
 	}
 	if n.lostLog && s.phase >= broadcasting {
-		s.readIndex.waiting = append(s.readIndex.waiting, ask{ticket: n})
+		s.readIndex.waiting = append(s.readIndex.waiting, verifyRequest{ticket: n})
 		out = s.readIndex.startRound(out)
 	}
 	return s.replicator.replicate(n, out)
@@ -64,7 +64,7 @@ func (s *synchronizer) sendSnapshot(n *learner, out []Effect) []Effect {
 	n.source = fromSnapshot
 	// The history lets a later leader tell this snapshot from other data at the same zxid. A learner of an earlier
 	// release would store it with the log that the snapshot is to replace, even if the transfer fails.
-	if min(s.o.ClusterVersion, n.info.ClusterVersion) >= schema.ClusterVersionRestore {
+	if min(s.o.ClusterVersion, n.info.ClusterVersion) >= schema.ClusterVersionSubtreeRestore {
 		out = s.replicator.sendHistory(n, out)
 	}
 	return append(out, SendSnapshot{n.id, n.join})
@@ -98,8 +98,8 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 		}
 	}
 	s.phase, s.pipeline.committed = broadcasting, s.pos.LastZxid
-	s.pipeline.state.config = s.pipeline.state.config.WithoutFormer()
-	s.configure(s.config.WithoutFormer())
+	s.pipeline.state.config = s.pipeline.state.config.WithoutFormerConfigs()
+	s.configure(s.config.WithoutFormerConfigs())
 	s.logIntact = s.pos.LogIntact
 	s.initializing = !s.quorumLogsIntact()
 	if !s.pos.LogIntact {
@@ -112,7 +112,7 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 		switch {
 		case n == nil:
 		case n.lostLog && n.stage >= syncing:
-			s.readIndex.waiting = append(s.readIndex.waiting, ask{ticket: n})
+			s.readIndex.waiting = append(s.readIndex.waiting, verifyRequest{ticket: n})
 		case n.stage == synced:
 			out = s.admit(n, out)
 		case n.stage == promised:
@@ -167,16 +167,16 @@ func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
 	switch {
 	case n.lostLog:
 		return out // wait until a quorum has confirmed this leader, which calls onLeadershipConfirmed
-	case n.differs:
+	case n.needsSnapshot:
 		return s.sendSnapshot(n, out)
 	}
-	n.stage, n.told = serving, s.pipeline.committed
-	out = append(out, LearnerJoined{n.id, n.join, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinID: n.join, Committed: s.pipeline.committed}})
+	n.stage, n.commitSent = serving, s.pipeline.committed
+	out = append(out, LearnerJoined{n.id, n.join, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.join, Committed: s.pipeline.committed}})
 	if s.readIndex.inProgress && n.voter {
-		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinID: n.join, Round: s.readIndex.round}})
+		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: s.readIndex.round}})
 	}
 	if s.rollover.nextEpoch != 0 && !n.acceptedNext {
-		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinID: n.join, Epoch: s.rollover.nextEpoch}})
+		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinAttemptID: n.join, Epoch: s.rollover.nextEpoch}})
 	}
 	return out
 }

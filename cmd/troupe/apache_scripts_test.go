@@ -77,7 +77,7 @@ func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
 func install(t *testing.T) (home string) {
 	t.Helper()
 	program, home := binary(t), t.TempDir()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -148,10 +148,10 @@ func TestCrash_ReportIsLoggedAtNextStart(t *testing.T) {
 	pid := holder(t, data)
 	signalTo(t, pid, syscall.SIGABRT)
 	awaitExit(t, pid) // the crash output is complete only after the process has exited
-	expect(t, 1, "the last one crashed; see "+daemon.OutFilePath(daemon.LogFilePath(data)), "status", cfg)
+	expect(t, 1, "the last one crashed; see "+daemon.StdoutFilePath(daemon.LogFilePath(data)), "status", cfg)
 	expect(t, 0, "STARTED\n", "start", cfg)
 	waitLogged(t, daemon.LogFilePath(data), "output of a server", "SIGABRT: abort")
-	if info, err := os.Stat(daemon.OutFilePath(daemon.LogFilePath(data))); err != nil || info.Size() != 0 {
+	if info, err := os.Stat(daemon.StdoutFilePath(daemon.LogFilePath(data))); err != nil || info.Size() != 0 {
 		t.Errorf("the output is still outside the log, too: %v, %v", info, err)
 	}
 }

@@ -133,7 +133,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
 	}
 	if f.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{remote.ResultOf(nil), f.options.Destination, done.Zxid, done.CopiedSnapshot, done.Records, done.Bytes, done.PrunedFiles, done.GapReason, warnings})
+		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{remote.ResultOf(nil), f.options.Destination, done.Zxid, done.CopiedSnapshot, done.AddedTransactions, done.Bytes, done.PrunedFiles, done.LogGapReason, warnings})
 	}
 	printTaken(cmd.OutOrStdout(), f.options.Destination, done)
 	return nil
@@ -183,8 +183,8 @@ func backupWarnings(done *backup.Result) []string {
 	if done.SyncErr != nil {
 		all = append(all, fmt.Sprintf("the backup may lack the latest writes, because the server could not be synced with its leader: %v", done.SyncErr))
 	}
-	if done.ClockAhead > 0 {
-		all = append(all, fmt.Sprintf("this machine's clock is %v ahead of the server's, so the backup uses the server's time", done.ClockAhead.Round(time.Minute)))
+	if done.LocalClockAhead > 0 {
+		all = append(all, fmt.Sprintf("this machine's clock is %v ahead of the server's, so the backup uses the server's time", done.LocalClockAhead.Round(time.Minute)))
 	}
 	if done.CleanupErr != nil {
 		all = append(all, fmt.Sprintf("the backup is complete, but older files could not be merged or removed: %v", done.CleanupErr))
@@ -207,18 +207,18 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 }
 
 func printTaken(out io.Writer, to string, t *backup.Result) {
-	if t.GapReason != "" {
-		fmt.Fprintf(out, "All data were copied again: %s.\n", t.GapReason)
+	if t.LogGapReason != "" {
+		fmt.Fprintf(out, "All data were copied again: %s.\n", t.LogGapReason)
 	} else if t.FailedSources != "" {
 		fmt.Fprintf(out, "This comes from %s. Before it were asked: %s.\n", t.Source, t.FailedSources)
 	}
 	switch {
 	case t.CopiedSnapshot:
 		fmt.Fprintf(out, "%s has all data at zxid %s: %d bytes.\n", to, t.Zxid, t.Bytes)
-	case t.Records == 0:
+	case t.AddedTransactions == 0:
 		fmt.Fprintf(out, "%s has all data at zxid %s: nothing was written since.\n", to, t.Zxid)
 	default:
-		fmt.Fprintf(out, "%s has all data at zxid %s: %d transactions were added, %d bytes.\n", to, t.Zxid, t.Records, t.Bytes)
+		fmt.Fprintf(out, "%s has all data at zxid %s: %d transactions were added, %d bytes.\n", to, t.Zxid, t.AddedTransactions, t.Bytes)
 	}
 	if t.PrunedFiles > 0 {
 		fmt.Fprintf(out, "%d older files were not needed any more and are removed.\n", t.PrunedFiles)

@@ -36,7 +36,7 @@ func TestCatchUp_ToleratesSlowSessionCreation(t *testing.T) {
 		}
 		defer far.Close()
 		go io.Copy(near, far)
-		_, _ = io.Copy(far, near) // CatchUp reports a broken connection
+		_, _ = io.Copy(far, near) // SyncWithLeader reports a broken connection
 	}()
 	cfg, _, err := config.Parse(strings.NewReader(fmt.Sprintf(
 		"dataDir=%s\ninitLimit=10\nsyncLimit=5\nclientPortAddress=127.0.0.1\nclientPort=%d\nserver.1=127.0.0.1:1:2\nserver.2=127.0.0.1:3:4\n",
@@ -44,7 +44,7 @@ func TestCatchUp_ToleratesSlowSessionCreation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, conn, err := memberauth.CatchUp(t.Context(), &cfg, true, "", new(remote.Identity))
+	_, conn, err := memberauth.SyncWithLeader(t.Context(), &cfg, true, "", new(remote.Identity))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,10 +29,10 @@ the memory of a server's data.
 Exit status: 0 also with gaps, 1 if a file is damaged or a digest differs.`
 
 // damagedCode is the code in JSON output for a backup with damaged files.
-const damagedCode remote.Code = "Damaged"
+const damagedCode remote.ErrorCode = "Damaged"
 
 func newBackupList() *cobra.Command {
-	return newBackupReport("list", "Show which ranges of time a backup can restore", backupListLong, (*backup.Store).List)
+	return newBackupReport("list", "Show which ranges of time a backup can restore", backupListLong, (*backup.Store).ListRanges)
 }
 
 func newBackupVerify() *cobra.Command {
@@ -63,7 +63,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 			if err != nil {
 				return err
 			}
-			if len(r.Damage) > 0 {
+			if len(r.DamagedFiles) > 0 {
 				err = remote.Errorf(damagedCode, "backup %s is damaged; only the ranges that are listed can be restored. Begin a new range with 'troupe backup --whole'", store)
 			}
 			if !asJSON {
@@ -88,7 +88,7 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 	fmt.Fprintf(out, "%s: %d snapshots, %d logs, %d bytes\n", r.Location, r.Snapshots, r.Logs, r.Bytes)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "STATE\tFROM\tTO\tFIRST ZXID\tLAST ZXID")
-	for ranges, gaps := r.Ranges, r.Gaps; len(ranges)+len(gaps) > 0; {
+	for ranges, gaps := r.RestorableRanges, r.Gaps; len(ranges)+len(gaps) > 0; {
 		state, next := "restorable", &ranges
 		if len(ranges) == 0 || len(gaps) > 0 && gaps[0].From.Zxid < ranges[0].From.Zxid {
 			state, next = "gap", &gaps
@@ -104,7 +104,7 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 	if len(r.Gaps) == 0 {
 		fmt.Fprintln(out, "No gaps.")
 	}
-	for _, why := range r.Damage {
+	for _, why := range r.DamagedFiles {
 		fmt.Fprintf(out, "Damaged: %s.\n", why)
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {

@@ -100,7 +100,7 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 		}
 	}
 	restartEnded(t, e)
-	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), l.LogsAsOfRestore(at))
+	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), l.LogsAfterRestore(at))
 	return at
 }
 

@@ -144,7 +144,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)
 	load := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 2, MaxInFlight: 1})
-	proxy, log := store.Proxy(t), filepath.Join(t.TempDir(), "log")
+	proxy, log := store.StartFaultyProxy(t), filepath.Join(t.TempDir(), "log")
 	proxy.FailPercent.Store(10)
 	start := func(i int) *writer {
 		return startWriter(t, proxy.URL, log, configOf(e.Servers[i]), configOf(e.Servers[(i+1)%3]), configOf(e.Servers[(i+2)%3]), "--to", location)
@@ -211,7 +211,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 		expectS3(t, store.URL, 0, "They match the digest", "restore", configOf(s), "--from", location)
 	}
 	restartEnded(t, e)
-	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.LogsAsOfRestore(wire.Zxid(r.Replay.Zxid)))
+	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.LogsAfterRestore(wire.Zxid(r.Replay.Zxid)))
 	for name, account := range load.RequestLogs() {
 		if account.LastAckedZxid() > wire.Zxid(r.Replay.Zxid) {
 			t.Errorf("client %s had %v acknowledged, but the backup ends earlier, at %v", name, account.LastAckedZxid(), r.Replay.Zxid)
@@ -219,20 +219,20 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	}
 	text, _ := os.ReadFile(log) // cannot fail: the log was read before
 	noCredentials(t, text)
-	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.Failed.Load(), bytes.Count(text, []byte("backup published")), objects)
+	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.FailedRequests.Load(), bytes.Count(text, []byte("backup published")), objects)
 }
 
 // largeBackup tests a backup that is large enough to need a multipart upload.
 func largeBackup(t *testing.T, store *s3test.Server) {
 	const location = "s3://" + s3test.Bucket + "/large/백업 1"
 	s := foreground(t, adminPort(t), "admin.serverAddress=127.0.0.1")
-	c, proxy := dial(t, optionsOf(s.Addr)), store.Proxy(t)
+	c, proxy := dial(t, optionsOf(s.Addr)), store.StartFaultyProxy(t)
 	for i := range 18 {
 		if _, err := c.Create(wait.WithTimeout(t, testTimeout), fmt.Sprint("/n", i), bytes.Repeat([]byte{byte(i)}, 1e6), wire.OpenACL, wire.ModePersistent); err != nil {
 			t.Fatal(err)
 		}
 	}
-	proxy.IgnoreConditions.Store(true)
+	proxy.StripPreconditions.Store(true)
 	expectS3(t, proxy.URL, 1, "ignores conditional writes", "backup", configOf(s), "--to", location)
 	expectS3(t, store.URL, 1, "is not overwritten", "backup", configOf(s), "--to", "s3://"+s3test.Bucket)
 	expectS3(t, store.URL, 1, "is not a backup", "backup", "list", location)
@@ -241,14 +241,14 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 		t.Fatal(err)
 	}
 	expectS3(t, store.URL, 0, "1 transactions were added", "backup", configOf(s), "--to", location)
-	proxy.IgnoreConditions.Store(false)
+	proxy.StripPreconditions.Store(false)
 	proxy.FailPercent.Store(40)
 	wait.NoError(t, func() error { // a failed S3 request must not be reported as a damaged backup
 		status, out := withS3(t, proxy.URL, "backup", "verify", location)
 		if strings.Contains(out, "amaged") {
 			t.Fatalf("the output reports damage, want none:\n%s", out)
 		}
-		if status != 0 || proxy.Failed.Load() < 5 {
+		if status != 0 || proxy.FailedRequests.Load() < 5 {
 			return errors.New(out)
 		}
 		return nil

@@ -18,7 +18,7 @@ type storeFlags struct{ s3.Options }
 
 func (f *storeFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "accept an $AWS_ENDPOINT_URL without TLS on another machine")
-	cmd.Flags().BoolVar(&f.InstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
+	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
 }
 
 // open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.

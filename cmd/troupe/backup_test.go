@@ -33,7 +33,7 @@ func create(t *testing.T, c *client.Conn, path string, mode wire.CreateMode) {
 
 func adminPort(t *testing.T) string {
 	t.Helper()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,7 +114,7 @@ func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error
 		return err
 	}
 	if err := r.checkConfig(ctx, c, cfg, full); err != nil {
-		return serverlog.WithConfigKeyNames(cfg, err)
+		return serverlog.TranslateConfigKeys(cfg, err)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := checkDirs(cfg); err != nil {
 		return err
 	}
-	if backup.ActivationInProgress(cfg) {
+	if backup.RestoreActivationPending(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, since the start would first finish an interrupted restore")
 	} else {
 		// ErrDamaged concerns the server's own data files, which checkData examines next.
@@ -137,15 +137,15 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := r.checkPorts(ctx, cfg); err != nil {
 		return err
 	}
-	if err := replica.CheckSoleVoter(cfg); err != nil {
+	if err := replica.CheckSoleVoterData(cfg); err != nil {
 		fmt.Fprintf(r.errs, "warning: unless a reconfig has changed the membership, this server would be unavailable: %v\n", err)
 	}
 	compareLists(cfg, r.errs)
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
-	advice := config.CheckWarnings(c.path)
+	advice := config.LintWarnings(c.path)
 	serverlog.PrintWarnings(r.errs, advice)
 	connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs)
-	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousReset() && !isNew(cfg) && !slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
+	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousStatsReset() && !isNew(cfg) && !slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
 		fmt.Fprintln(r.out, "The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.")
 	}
 	return nil
@@ -172,7 +172,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 }
 
 // dataDamaged is the JSON error code for a start that damaged or missing data files would prevent.
-const dataDamaged remote.Code = "DataDamaged"
+const dataDamaged remote.ErrorCode = "DataDamaged"
 
 // paragraphs splits text into messages. An indented line continues the previous message.
 func paragraphs(text string) []string {
@@ -230,7 +230,7 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	if tree != nil {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			tree.Counts().Nodes, tree.Counts().Sessions, tree.AppliedZxid())
-		fmt.Fprintf(errs, "warning: after the takeover %s\n", takeover.StaleFilesWarning)
+		fmt.Fprintf(errs, "warning: after the takeover %s\n", takeover.StaleDataWarning)
 	}
 	return err
 }

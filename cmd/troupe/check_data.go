@@ -41,8 +41,8 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		fmt.Fprintf(r.out, "From %d %% of the memory limit, the client that holds the most memory is refused new watches, ephemeral znodes and sessions; "+
 			"from %d %%, its connections are closed: see 'troupe help limits'.\n", refuseAt, evictAt)
 	}
-	if v.CopiedUpTo != 0 {
-		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.CopiedUpTo)
+	if v.IncompleteCopyZxid != 0 {
+		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.IncompleteCopyZxid)
 	}
 	if err := replica.CheckStandaloneData(cfg); err != nil {
 		return err

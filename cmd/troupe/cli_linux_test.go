@@ -35,9 +35,9 @@ func TestCLI_CreateMakesParentsAndDuSumsSubtreeSizes(t *testing.T) {
 	expect(t, 1, `"code":"Unreachable"`, "cli", "--server", closingPort(t, ""), "--timeout", "200", "--json", "get", "/a")
 
 	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), "cli", "--server", s.Addr, "get", "/a/private")
-	cmd.Env = append(os.Environ(), remote.AuthVariable+"=digest:ann:secret")
+	cmd.Env = append(os.Environ(), remote.AuthEnvVar+"=digest:ann:secret")
 	if out, err := cmd.Output(); err != nil || string(out) != "123\n" {
-		t.Errorf("get with $%s = %q, %v; want the data", remote.AuthVariable, out, err)
+		t.Errorf("get with $%s = %q, %v; want the data", remote.AuthEnvVar, out, err)
 	}
 }
 

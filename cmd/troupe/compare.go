@@ -68,7 +68,7 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 	var trees [2]*compare.Tree
 	for i, source := range sources {
 		var err error
-		if trees[i], err = compare.Read(ctx, source, o); err != nil {
+		if trees[i], err = compare.ReadTree(ctx, source, o); err != nil {
 			return err
 		}
 	}
@@ -98,7 +98,7 @@ func (c *compareResult) print(out io.Writer, a, b *compare.Tree) {
 		}
 	}
 	for _, d := range c.Differences {
-		fmt.Fprintf(out, "%q: %s: %s, and %s\n", d.Path, d.Field, d.A, d.B)
+		fmt.Fprintf(out, "%q: %s: %s, and %s\n", d.Path, d.Field, d.ValueInA, d.ValueInB)
 	}
 	switch {
 	case c.Equal:

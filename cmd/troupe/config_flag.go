@@ -79,7 +79,7 @@ func withConfigKeyNames(cmd *cobra.Command, err error) error {
 	if unreadable != nil {
 		return err
 	}
-	return serverlog.WithConfigKeyNames(&cfg, err)
+	return serverlog.TranslateConfigKeys(&cfg, err)
 }
 
 // load reads the zoo.cfg. Without one it returns the defaults.

@@ -37,7 +37,7 @@ func TestCredentials_ComeFromFileEnvironmentOrPrompt(t *testing.T) {
 		if c.flag != "" {
 			cmd.Args = append(cmd.Args, c.flag, c.value)
 		}
-		cmd.Env = append(os.Environ(), remote.AuthVariable+"="+c.variable)
+		cmd.Env = append(os.Environ(), remote.AuthEnvVar+"="+c.variable)
 		if c.typed != "" {
 			cmd.Stdin = terminalWithInput(t, c.typed)
 		}

@@ -173,7 +173,7 @@ func (b *bundle) addLocal(path string, cfg *config.Config) {
 		b.add("local/zoo.cfg", []byte(text), err)
 	}
 	log := daemon.LogFilePath(cfg.DataDir)
-	for _, file := range []string{log, daemon.OutFilePath(log)} {
+	for _, file := range []string{log, daemon.StdoutFilePath(log)} {
 		if tail, err := readTail(file, logTail); !errors.Is(err, os.ErrNotExist) { // the server may log to the standard error
 			b.add("local/"+filepath.Base(file), tail, err)
 		}
@@ -201,14 +201,14 @@ func readTail(path string, size int64) ([]byte, error) {
 
 // addAdmin adds the status, metrics, log and profiles from a member's admin server to the bundle. It returns an error
 // if the server cannot be reached.
-func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.Admin, profile time.Duration) error {
+func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminClient, profile time.Duration) error {
 	public := [][2]string{{"health.json", "/health"}, {"readyz.txt", "/readyz"}, {"metrics.txt", "/metrics"}}
 	for _, command := range []string{"configuration", "servers", "server_stats", "environment", "connections", "watch_summary"} {
 		public = append(public, [2]string{command + ".json", admin.CommandPath(command)})
 	}
 	for i, one := range public {
 		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
-		_, body, err := admin.GetPublic(ctx, one[1])
+		_, body, err := admin.GetUnauthenticated(ctx, one[1])
 		if cancel(); err != nil && i == 0 {
 			return err
 		}

@@ -126,14 +126,14 @@ func TestLogLevel_ChangesAtRunTime(t *testing.T) {
 	expect(t, 0, "debug until", "log-level", "--server", s.Addr, "--set", "debug", "--for", "1h")
 	logsAfter(t, s, `"level":"debug"`, func() { expect(t, 0, "zookeeper", "cli", "--server", s.Addr, "ls", "/") })
 
-	admin, err := new(remote.Identity).AdminAt("127.0.0.1:" + strings.TrimPrefix(port, "admin.serverPort="))
+	admin, err := new(remote.Identity).AdminClientAt("127.0.0.1:" + strings.TrimPrefix(port, "admin.serverPort="))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer admin.Close()
 	wantStatus := func(path string, want int) {
 		t.Helper()
-		if got, body, err := admin.GetPublic(wait.WithTimeout(t, testTimeout), path); got != want {
+		if got, body, err := admin.GetUnauthenticated(wait.WithTimeout(t, testTimeout), path); got != want {
 			t.Errorf("%s = %d %.200s (%v), want %d", path, got, body, err, want)
 		}
 	}

@@ -37,7 +37,7 @@ func newDigest() *cobra.Command {
 			}
 			all, err := login.Read(cmd.ErrOrStderr())
 			if err == nil && len(all) == 0 {
-				login.Values = []string{"digest:super"}
+				login.Credentials = []string{"digest:super"}
 				all, err = login.Read(cmd.ErrOrStderr())
 			}
 			if err != nil {

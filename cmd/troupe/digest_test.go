@@ -20,12 +20,12 @@ func TestDigest_MatchesApacheHashes(t *testing.T) {
 		{"digest:super:test", "DigestAuthenticationProvider.superDigest=super:wjySwxg860UATFtciuZ1lpzrCHrPeov6SPu/ZD56uig=\n", []string{sha256}},
 		{"digest:bob:a:b", "digest:bob:J4+K+FVuB1hEWvxpNRVKdRWAekY=\n", nil},
 	} {
-		t.Setenv(remote.AuthVariable, c.auth)
+		t.Setenv(remote.AuthEnvVar, c.auth)
 		if status, out, errs := do(append([]string{"digest"}, c.args...)...); status != 0 || !strings.HasPrefix(out, c.want) {
 			t.Errorf("digest %s %q = status %d, %s%s; want %s", c.auth, c.args, status, out, errs, c.want)
 		}
 	}
-	t.Setenv(remote.AuthVariable, "sasl:super:test")
+	t.Setenv(remote.AuthEnvVar, "sasl:super:test")
 	if status, out, errs := do("digest"); status != 2 || out != "" || strings.Contains(errs, "test") {
 		t.Errorf("got status %d, %s%s; want a usage error that does not echo the password", status, out, errs)
 	}

@@ -60,15 +60,15 @@ func newEnsemble() *cobra.Command {
 				Stderr: cmd.ErrOrStderr(), NoColor: plain || !term.IsTerminal(int(os.Stderr.Fd()))})
 		},
 	}
-	cmd.Flags().IntVar(&plan.Servers, "servers", 3, "number of voting servers")
+	cmd.Flags().IntVar(&plan.Voters, "servers", 3, "number of voting servers")
 	cmd.Flags().IntVar(&plan.Observers, "observers", 0, "number of observers")
 	cmd.Flags().StringVar(&plan.Dir, "dir", "troupe-ensemble", "the directory for the servers' files")
 	cmd.Flags().IntVar(&plan.BasePort, "base-port", 2181, "the client port of the first server")
 	l.bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(),
 		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveLong, "this server has left the ensemble; stop it now"),
-		newMembershipCommand(peermsg.RequestHold, "Pause automatic membership changes", holdLong, "automatic membership changes are paused"),
-		newMembershipCommand(peermsg.RequestResume, "Resume automatic membership changes", holdLong, "automatic membership changes are resumed"))
+		newMembershipCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", holdLong, "automatic membership changes are paused"),
+		newMembershipCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", holdLong, "automatic membership changes are resumed"))
 	return cmd
 }
 

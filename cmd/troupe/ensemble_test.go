@@ -25,7 +25,7 @@ func freeBase(t *testing.T) int {
 	t.Helper()
 	for base := 17000 + os.Getpid()%5000; base < 32000; base += 5 {
 		ports, claimed := []int{base, base + 1, base + 2, base + 100, base + 101, base + 102, base + 300, base + 301, base + 302}, 0
-		for claimed < len(ports) && servers.ClaimPort(ports[claimed]) == nil {
+		for claimed < len(ports) && servers.ReservePort(ports[claimed]) == nil {
 			claimed++
 		}
 		if claimed == len(ports) {

@@ -29,7 +29,7 @@ func (s *script) entrypoint(args []string) int {
 	name := filepath.Base(args[0])
 	if name == "zkServer.sh" || name == "troupe" {
 		if err := s.prepare(args[1:]); err != nil {
-			complain(s.errs, err)
+			printError(s.errs, err)
 			return 1
 		}
 	}
@@ -43,7 +43,7 @@ func (s *script) entrypoint(args []string) int {
 	if err == nil {
 		err = syscall.Exec(program, args, os.Environ()) // returns only if it fails
 	}
-	complain(s.errs, err)
+	printError(s.errs, err)
 	return 127
 }
 
@@ -68,7 +68,7 @@ func (s *script) prepare(command []string) error {
 		fmt.Fprintln(s.errs, "troupe:", note)
 	}
 	set.RegenerateConfig = pod != nil
-	if err := set.Prepare(); err != nil {
+	if err := set.WriteFilesAndDropRoot(); err != nil {
 		return err
 	}
 	if pod != nil {
@@ -76,7 +76,7 @@ func (s *script) prepare(command []string) error {
 			return err
 		}
 	}
-	if serves && set.NeedsRootACL() {
+	if serves && set.RootACLPending() {
 		return s.startACLHelper(set)
 	}
 	return nil
@@ -94,7 +94,7 @@ func (s *script) startACLHelper(set *container.Setup) error {
 		return err
 	}
 	cmd := exec.Command(program)
-	cmd.Args = []string{aclHelperName, set.DataDir, set.Port}
+	cmd.Args = []string{aclHelperName, set.DataDir, set.ClientPort}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	return cmd.Start()
 }
@@ -106,7 +106,7 @@ func (s *script) restrictACLs(args []string) int {
 	ctx, cancel := context.WithTimeout(context.Background(), 24*time.Hour)
 	defer cancel()
 	if err := container.RestrictRootACL(ctx, args[0], args[1]); err != nil {
-		complain(s.errs, fmt.Errorf("the tree is still open to everybody: %w", err))
+		printError(s.errs, fmt.Errorf("the tree is still open to everybody: %w", err))
 		return 1
 	}
 	return 0
@@ -125,7 +125,7 @@ func (s *script) healthcheck([]string) int {
 		err = daemon.Ping(ctx, cfg)
 	}
 	if err != nil {
-		complain(s.errs, err)
+		printError(s.errs, err)
 		fmt.Fprintln(s.out, "Zookeeper healthcheck failed.")
 		return 1
 	}

@@ -87,7 +87,7 @@ func (p *pod) awaitOutput(want, name string, args ...string) {
 // users may access the new tree.
 func TestEntrypoint_StartsWithBitnamiChartVariables(t *testing.T) {
 	t.Parallel()
-	ports, err := servers.FreePorts(2)
+	ports, err := servers.ReserveFreePorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}

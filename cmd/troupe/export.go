@@ -86,7 +86,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
-	stopped, err := replica.ReadOffline(cfg, persistence.Options{}, problemLog(errs))
+	stopped, err := replica.ReadOfflineData(cfg, persistence.Options{}, problemLog(errs))
 	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 
 // exportSubtree writes the subtree at root as text to the named file, or to out if the name is "" or "-".
 func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, versions bool, out, errs io.Writer) error {
-	count, changed, began := 0, 0, conn.Zxid()
+	count, changed, began := 0, 0, conn.LastZxid()
 	meter := progress.New(errs)
 	write := func(to io.Writer) error {
 		if progress.New(to) != nil { // no progress meter if the exported text goes to the terminal
@@ -45,12 +45,12 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 	} else if err := replaceFile(file, write); err != nil {
 		return err
 	} else {
-		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.Printable(root))
+		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.QuotePath(root))
 	}
 	if changed > 0 {
 		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
 	}
-	if !conn.SupportsGetKind() {
+	if !conn.DetectsContainerAndTTLNodes() {
 		fmt.Fprintln(errs, "warning: this server does not show which znodes are containers or have a TTL; they are exported as persistent")
 	}
 	return nil

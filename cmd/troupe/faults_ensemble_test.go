@@ -32,8 +32,8 @@ func startHurt(t *testing.T) *faultyEnsemble {
 	if testing.Short() {
 		t.Skip("builds and starts the program")
 	}
-	binary := servertest.FaultsBinary(t)
-	err := servers.CheckFaultsBuild(binary)
+	binary := servertest.FaultInjectionBinary(t)
+	err := servers.CheckFaultInjectionBuild(binary)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func startHurt(t *testing.T) *faultyEnsemble {
 }
 
 // create sends a create request with unique data. The test fails if the server refuses it.
-func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.Entry {
+func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.LoggedRequest {
 	e.Helper()
 	entry, err := e.writer.Do(wait.WithTimeout(e.T, testTimeout), &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})
 	if err != nil || entry.Answered && !entry.Acknowledged() {
@@ -73,7 +73,7 @@ func (e *faultyEnsemble) write() string {
 // inject sends a fault command to a server.
 func (e *faultyEnsemble) inject(server int, command string) {
 	e.Helper()
-	if err := e.Servers[server].Inject(command); err != nil {
+	if err := e.Servers[server].InjectFault(command); err != nil {
 		e.Fatal(err)
 	}
 }
@@ -241,7 +241,7 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 			return
 		}
 	}
-	if err := e.Servers[0].Inject("rain"); err == nil || !strings.Contains(err.Error(), `"rain"`) {
+	if err := e.Servers[0].InjectFault("rain"); err == nil || !strings.Contains(err.Error(), `"rain"`) {
 		t.Errorf("got error %v, want one that names the unknown command", err)
 	}
 }
@@ -249,11 +249,11 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 // A binary built without -tags faults accepts no fault commands.
 func TestFaults_AbsentWithoutBuildTag(t *testing.T) {
 	t.Parallel()
-	if err := servers.CheckFaultsBuild(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
+	if err := servers.CheckFaultInjectionBuild(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
 		t.Errorf("got error %v, want one that mentions -tags faults", err)
 	}
 	s := foreground(t)
-	if err := s.Inject("disk ok"); !errors.Is(err, os.ErrNotExist) {
+	if err := s.InjectFault("disk ok"); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("Inject = %v, want ErrNotExist", err)
 	}
 }

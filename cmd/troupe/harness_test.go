@@ -117,7 +117,7 @@ func awaitOnAllDisks(t *testing.T, e *servers.Ensemble, path string) {
 	for _, s := range e.Servers {
 		data := filepath.Join(s.Dir, "data")
 		wait.NoError(t, func() error {
-			h, err := history.Read(data, data, history.Query{Path: path})
+			h, err := history.ReadDataDir(data, data, history.Query{Path: path})
 			if err == nil && len(h.Changes) == 0 {
 				err = errors.New("the log in " + data + " lacks " + path)
 			}

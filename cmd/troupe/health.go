@@ -107,7 +107,7 @@ func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Dura
 func mayPredate(r health.Report, moment time.Time) bool {
 	leader, _ := r.Member(r.LeaderID)
 	since := time.Since(moment)
-	return leader.MaxClusterVersion <= schema.ClusterVersionPrevious && r.ReportAgeMillis > since.Milliseconds() && since < probeTimeout
+	return leader.MaxClusterVersion <= schema.ClusterVersionOfPreviousRelease && r.ReportAgeMillis > since.Milliseconds() && since < probeTimeout
 }
 
 func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResult) {
@@ -157,7 +157,7 @@ func (r healthResult) exit() error {
 	switch {
 	case r.OK:
 		return nil
-	case r.Code == remote.Degraded:
+	case r.ErrorCode == remote.Degraded:
 		return exitDegraded
 	}
 	return cli.ErrFailed

@@ -57,7 +57,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	if l := commandJSON[memberList](t, 0, "ensemble", "members", "--server", asked.Addr); l.Members[next].State != "leader" || l.Members[third].State != "unreachable" || l.Members[next].Version == "" {
 		t.Errorf("members = %+v, want leader %d with a version, and %d unreachable", l, next+1, third+1)
 	}
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop", "self"); r.Code != remote.PreconditionFailed || *r.SafeToStop {
+	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop", "self"); r.ErrorCode != remote.PreconditionFailed || *r.SafeToStop {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
 	expect(t, 0, "it is safe to stop", "ensemble", "health", "--server", asked.Addr, "--can-stop", fmt.Sprint(third+1))
@@ -71,10 +71,10 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		}
 		return nil
 	})
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", "--server", asked.Addr); r.Code != remote.Unreachable || r.Status != health.Unavailable {
+	if r := commandJSON[healthResult](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != remote.Unreachable || r.Status != health.Unavailable {
 		t.Errorf("health of a stopped server = %+v, want Unreachable", r)
 	}
-	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.Code != remote.NotRunning {
+	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.ErrorCode != remote.NotRunning {
 		t.Errorf("status of a stopped server = %+v, want NotRunning", s)
 	}
 }
@@ -83,13 +83,13 @@ func TestHealth_HTTPStatusReflectsEnsembleHealth(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
 	foreground(t, "admin.serverAddress=127.0.0.1", port)
-	admin, err := new(remote.Identity).AdminAt("127.0.0.1:" + strings.TrimPrefix(port, "admin.serverPort="))
+	admin, err := new(remote.Identity).AdminClientAt("127.0.0.1:" + strings.TrimPrefix(port, "admin.serverPort="))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer admin.Close()
 	for query, want := range map[string]int{"": 200, "?require=healthy": 200, "?can_stop=self": 503, "?can_stop=7": 503, "?can_stop=x": 400, "?canstop=1": 400} {
-		if got, body, err := admin.GetPublic(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
+		if got, body, err := admin.GetUnauthenticated(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
 			t.Errorf("/health%s = %d %s (%v), want status %d and JSON", query, got, body, err, want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		status int
-		code   remote.Code
+		code   remote.ErrorCode
 		args   []string
 	}{
 		{2, remote.Usage, []string{"status", "--no-such-flag"}},
@@ -108,7 +108,7 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 		{1, remote.NotRunning, []string{"ensemble", "finalize", write(t, "dataDir="+t.TempDir(), "clientPort=0")}},
 		{1, remote.Unreachable, []string{"ensemble", "members", "--server", closingPort(t, ""), "--wait", "100ms"}},
 	} {
-		if got := commandJSON[remote.Result](t, c.status, c.args...); got.OK || got.Code != c.code || got.Error == "" {
+		if got := commandJSON[remote.Result](t, c.status, c.args...); got.OK || got.ErrorCode != c.code || got.Error == "" {
 			t.Errorf("troupe %q = %+v, want code %s", c.args, got, c.code)
 		}
 	}

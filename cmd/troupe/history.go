@@ -63,13 +63,13 @@ func newHistory() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if h.Undo != nil {
+			if h.UndoHint != nil {
 				from := "BACKUP"
 				if isBackup(dirs[0]) {
 					from = shellQuote(dirs[0])
 				}
-				h.Undo.Command = fmt.Sprintf("troupe restore %s --from %s%s --path %s --zxid %s", shellQuote(cmp.Or(c.path, "zoo.cfg")), from,
-					repeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellQuote(h.Undo.Path), h.Undo.Zxid)
+				h.UndoHint.Command = fmt.Sprintf("troupe restore %s --from %s%s --path %s --zxid %s", shellQuote(cmp.Or(c.path, "zoo.cfg")), from,
+					repeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellQuote(h.UndoHint.Path), h.UndoHint.Zxid)
 			}
 			if asJSON {
 				return cli.PrintJSON(cmd.OutOrStdout(), h)
@@ -111,7 +111,7 @@ func isBackup(location string) bool { return backup.IsURL(location) || backup.Is
 
 func readHistory(cmd *cobra.Command, flags *storeFlags, dirs []string, q history.Query) (*history.History, error) {
 	if !isBackup(dirs[0]) {
-		return history.Read(dirs[0], dirs[len(dirs)-1], q)
+		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
 	}
 	store, err := flags.open(cmd.Context(), dirs[0], cmd.ErrOrStderr())
 	if err != nil {

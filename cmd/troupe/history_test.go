@@ -68,7 +68,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	}
 	got, h := changes(t, "/a/b", configOf(s))
 	same(t, got, "create ok", "delete ok")
-	if last := h.Changes[len(h.Changes)-1]; !h.Complete || last.Session != c.SessionID().String() || fmt.Sprintf("%q", last.Identity) != `["ip:127.0.0.1" "digest:bob" "digest:\x1b[31m\n"]` {
+	if last := h.Changes[len(h.Changes)-1]; !h.ReachesFirstTxn || last.Session != c.SessionID().String() || fmt.Sprintf("%q", last.Identity) != `["ip:127.0.0.1" "digest:bob" "digest:\x1b[31m\n"]` {
 		t.Errorf("history = %+v, want a complete one that ends with this client's session and identities", h)
 	}
 	got, _ = changes(t, "/a/e", configOf(s))
@@ -126,7 +126,7 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 	abandon(t, c, 200*time.Millisecond)
 	data := filepath.Join(s.Dir, "data")
 	for ctx := wait.WithTimeout(t, testTimeout); ; {
-		h, err := history.Read(data, data, history.Query{Path: "/e"})
+		h, err := history.ReadDataDir(data, data, history.Query{Path: "/e"})
 		if err != nil || ctx.Err() != nil {
 			t.Fatalf("got %+v, %v, want the session's expiry", h, err)
 		}
@@ -162,7 +162,7 @@ func TestLog_InfersResultsOfRequestsOlderThanCheckpoint(t *testing.T) {
 	for ctx := wait.WithTimeout(t, testTimeout); ; { // repeat until the checkpoint is written
 		state, log, _, err := persistence.Open(data, data, unlocked.New().Options())
 		if err == nil {
-			zxid, _ := state.Applied()
+			zxid, _ := state.ZxidAndDigest()
 			if err := errors.Join(log.Close(), state.Close()); err != nil {
 				t.Fatal(err)
 			}
@@ -186,7 +186,7 @@ func TestLog_InfersResultsOfRequestsOlderThanCheckpoint(t *testing.T) {
 	}
 	got, h := changes(t, "/kept", configOf(s))
 	same(t, got, "create ok", "delete failed")
-	if h.Complete || h.FirstZxid != "0x3" {
+	if h.ReachesFirstTxn || h.FirstZxid != "0x3" {
 		t.Errorf("history = %+v, want a partial one from 0x3", h)
 	}
 	got, _ = changes(t, "/gone", "--data", data)

@@ -63,7 +63,7 @@ func newImport() *cobra.Command {
 				return err
 			}
 			plan.Print(out)
-			if !plan.CanRaiseCounters && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
+			if !plan.PreservesVersions && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
 				fmt.Fprintln(errs, "warning: this server cannot set sequence counters or versions, so sequential names may repeat. That needs Troupe at cluster version 7")
 			}
 			if dryRun {
@@ -100,7 +100,7 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 	}
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
-	if nodes, err = subtree.Read(content); err != nil {
+	if nodes, err = subtree.ParseExport(content); err != nil {
 		return nil, fmt.Errorf("%s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil

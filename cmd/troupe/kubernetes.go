@@ -113,7 +113,7 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != size; changed && again {
 			fmt.Fprintf(log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", size, set.Spec.Replicas)
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
-				complain(log, err)
+				printError(log, err)
 			}
 			return
 		}
@@ -167,25 +167,25 @@ func (s *script) preStop([]string) int {
 		err = api.PreStop(context.Background(), podServer(hostname, zooCfg(s.confDir(), ""), log))
 	}
 	if err != nil {
-		complain(log, fmt.Errorf("preStop: stopping: %w", err))
+		printError(log, fmt.Errorf("preStop: stopping: %w", err))
 	}
 	return 0
 }
 
 // podServer returns the callbacks with which the preStop hook queries and controls this container's server.
-func podServer(hostname, configPath string, log io.Writer) kube.Server {
-	return kube.Server{
+func podServer(hostname, configPath string, log io.Writer) kube.PreStopServer {
+	return kube.PreStopServer{
 		Hostname: hostname,
 		Log:      log,
 		Health:   func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) },
-		Leave: func(ctx context.Context) error {
+		LeaveEnsemble: func(ctx context.Context) error {
 			deadline, _ := ctx.Deadline()
 			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), configPath}, log, log) != 0 {
 				return errNotYet
 			}
 			return nil
 		},
-		Transfer: func(to wire.ServerID) {
+		TransferLeadership: func(to wire.ServerID) {
 			run([]string{"ensemble", "transfer-leadership", "--to", fmt.Sprint(to), "--wait", "15s", configPath}, log, log)
 		},
 	}
@@ -193,7 +193,7 @@ func podServer(hostname, configPath string, log io.Writer) kube.Server {
 
 // helmHook runs one of the chart's hooks. Its arguments are the event and the revision as JSON.
 func (s *script) helmHook(args []string) int {
-	var revision kube.Revision
+	var revision kube.HelmRevision
 	if len(args) != 2 || json.Unmarshal([]byte(args[1]), &revision) != nil {
 		fmt.Fprintln(s.errs, "usage: helm-hook.sh EVENT REVISION")
 		return 2
@@ -203,18 +203,18 @@ func (s *script) helmHook(args []string) int {
 		err = api.RunHelmHook(context.Background(), args[0], revision, s.out)
 	}
 	if err != nil {
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	return 0
 }
 
 // staging returns where the pod stages a restore: on its backup volume if it has one, so that the data volume does not fill up.
-func staging() kube.StagingDir {
+func staging() kube.RestoreStagingDir {
 	if _, err := os.Stat(backupVolume); err == nil {
 		return backupVolume + "/staged"
 	}
-	return kube.StagingDir(filepath.Join(podDataDir(), "staged"))
+	return kube.RestoreStagingDir(filepath.Join(podDataDir(), "staged"))
 }
 
 func podDataDir() string { return cmp.Or(os.Getenv("ZOO_DATA_DIR"), "/data") }

@@ -55,7 +55,7 @@ func (s *script) stageRestore(args []string) int {
 		return 2
 	}
 	if err != nil {
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	return 0
@@ -77,7 +77,7 @@ func (s *script) refuseWhileCommitted() error {
 }
 
 // stage validates a restore by rebuilding its state in memory, and saves it as the pod's plan.
-func (s *script) stage(dir kube.StagingDir, args []string, archive io.Reader) (err error) {
+func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Reader) (err error) {
 	flags := flag.NewFlagSet("restore.sh stage", flag.ContinueOnError)
 	flags.SetOutput(s.errs)
 	from := flags.String("from", "", "the backup's URL; without it, a tar archive is read from standard input")

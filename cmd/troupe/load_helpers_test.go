@@ -11,9 +11,9 @@ import (
 	"troupe/wire/client"
 )
 
-// laterACL is an ACL with an IPv6 entry, which the old release refuses. Upgrade tests use it to see whether the new
+// ipv6ACL is an ACL with an IPv6 entry, which the old release refuses. Upgrade tests use it to see whether the new
 // cluster version is active.
-var laterACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}, wire.OpenACL...)
+var ipv6ACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}, wire.OpenACL...)
 
 // startLoad starts clients that write continuously. Their sessions last until the end of the test.
 func startLoad(t *testing.T, o clients.Options) *clients.Load {
@@ -35,10 +35,10 @@ func stopLoad(t *testing.T, l *clients.Load) {
 	}
 }
 
-// newACLCreates returns the number of a writer's acknowledged creates with laterACL.
+// newACLCreates returns the number of a writer's acknowledged creates with ipv6ACL.
 func newACLCreates(w *clients.Writer) (n int) {
 	for _, e := range w.RequestLog() {
-		if e.Acknowledged() && w.UsesOptionalACL(e) {
+		if e.Acknowledged() && w.UsesRejectableACL(e) {
 			n++
 		}
 	}

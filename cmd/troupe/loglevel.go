@@ -36,7 +36,7 @@ func newLogLevel() *cobra.Command {
 			}
 			return nil
 		},
-	}, func(ctx context.Context, admin *remote.Admin) (string, any, error) {
+	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		answer := struct {
 			remote.Result
 			Level string `json:"level"`

@@ -77,7 +77,7 @@ func run(args []string, out, errs io.Writer) int {
 	if wantsJSON(cmd, args) {
 		_ = cli.PrintJSON(out, remote.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
 	}
-	complain(errs, err)
+	printError(errs, err)
 	if remote.CodeOf(err) == remote.Usage {
 		fmt.Fprintf(errs, "See '%s --help'.\n", cmd.CommandPath())
 		return 2
@@ -85,8 +85,8 @@ func run(args []string, out, errs io.Writer) int {
 	return 1
 }
 
-// complain prints an error, and prefixes each line that is not indented with the name of the binary.
-func complain(w io.Writer, err error) {
+// printError prints an error, and prefixes each line that is not indented with the name of the binary.
+func printError(w io.Writer, err error) {
 	for line := range strings.Lines(err.Error()) {
 		if !strings.HasPrefix(line, "  ") {
 			line = "troupe: " + line

@@ -62,7 +62,7 @@ func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
 	}
 	cfg, err := config.LoadPartial(args[0])
 	if err == nil {
-		host, port := daemon.Address(&cfg)
+		host, port := daemon.ClientAddress(&cfg)
 		r.servers = net.JoinHostPort(host, strconv.Itoa(port))
 	}
 	return err
@@ -155,7 +155,7 @@ type listedMember struct {
 var stateTexts = map[string]string{"unknown": "unknown: add its client address to --server", "unreachable": "cannot be reached", "not_serving": "does not serve"}
 
 func listMembers(ctx context.Context, e *members.Ensemble) memberList {
-	states := e.States(ctx)
+	states := e.ServerStates(ctx)
 	r := e.Health(ctx, states)
 	l := memberList{Result: remote.ResultOf(nil), ClusterVersion: r.ClusterVersion, ClusterVersionHeld: r.ClusterVersionHeld, report: r,
 		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16), AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
@@ -166,7 +166,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 		case s.Err == nil:
 		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up
 			m.State = roleOf(seen, false)
-		case errors.Is(s.Err, members.ErrNoPort) && seen.State != health.Down:
+		case errors.Is(s.Err, members.ErrNoClientPort) && seen.State != health.Down:
 			m.State = "unknown"
 		default:
 			m.State = "unreachable"

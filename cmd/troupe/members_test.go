@@ -53,7 +53,7 @@ func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	}
 	settled(t, e) // the leader may have been the one that was killed
 	before := config()
-	ports, err := servers.FreePorts(3)
+	ports, err := servers.ReserveFreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -73,14 +73,14 @@ func newMigrate() *cobra.Command {
 }
 
 func (m *migration) parseCounters() error {
-	m.Counters = map[string]int32{}
+	m.SequenceOverrides = map[string]int32{}
 	for _, one := range m.counters {
 		at := strings.LastIndexByte(one, '=')
 		n, err := strconv.ParseUint(one[at+1:], 10, 31)
 		if at < 0 || err != nil {
 			return &usageError{fmt.Errorf("--counter %q: want PATH=NUMBER, with a number below 2147483648", one)}
 		}
-		m.Counters[one[:at]] = int32(n)
+		m.SequenceOverrides[one[:at]] = int32(n)
 	}
 	return nil
 }

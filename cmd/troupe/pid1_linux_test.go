@@ -21,7 +21,7 @@ func TestServer_AsPID1ReapsOrphansAndHandlesSIGTERM(t *testing.T) {
 	runtime.LockOSThread() // Pdeathsig kills the server when this thread ends
 	defer runtime.UnlockOSThread()
 	program, dir := binary(t), t.TempDir()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func newReload() *cobra.Command {
 		Short:   "Make a running server read its configuration and credentials again",
 		Long:    reloadLong,
 		Example: "  troupe reload zoo.cfg",
-	}, func(ctx context.Context, admin *remote.Admin) (string, any, error) {
+	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		answer := struct {
 			remote.Result
 			Changed     []string `json:"changed"`

@@ -71,7 +71,7 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	case !errors.Is(damage, persistence.ErrDamaged):
 		return damage
 	}
-	if err := persistence.CheckOwner(cfg.DataDir); err != nil {
+	if err := persistence.CheckDataDirOwner(cfg.DataDir); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "Found: %s\n", repair.DescribeDamage(damage))
@@ -82,18 +82,18 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	lostID := cfg.NeedsBootstrap() && persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir) != nil
 	var dir, outcome string
 	switch {
-	case lostID, repair.HasPeers(cfg) && !accept && !s.Complete:
+	case lostID, repair.HasPeers(cfg) && !accept && !s.NothingLost:
 		dir, err = persistence.Quarantine(cfg.DataDir, cfg.DataLogDir, persistence.QuarantineOptions{SelfManaged: cfg.Gather.Enabled(), Now: time.Now()})
 		outcome = "The server is empty now. It copies the data from its leader, and does not vote until it has them."
-	case s.Complete:
+	case s.NothingLost:
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.EndZxid)
+		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.LastRecoveredZxid)
 	case accept:
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.EndZxid, lostWrites(s))
+		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.LastRecoveredZxid, lostWrites(s))
 	default:
 		return fmt.Errorf("the data can be rebuilt only up to zxid %v, without %s. Nothing was changed. To accept that, run '%s'; or restore a backup",
-			s.EndZxid, lostWrites(s), repair.RepairCommand(cfg, repair.AcceptDataLossFlag))
+			s.LastRecoveredZxid, lostWrites(s), repair.RepairCommand(cfg, repair.AcceptDataLossFlag))
 	}
 	if err != nil {
 		return err
@@ -102,12 +102,12 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	return nil
 }
 
-func lostWrites(s *persistence.Salvage) string {
+func lostWrites(s *persistence.SalvagePlan) string {
 	switch {
-	case s.LoggedZxid == s.EndZxid:
+	case s.LastLoggedZxid == s.LastRecoveredZxid:
 		return "any later writes, whose number is not known"
-	case s.LoggedZxid.Epoch() == s.EndZxid.Epoch():
-		return fmt.Sprintf("the %d writes up to zxid %v", s.LoggedZxid-s.EndZxid, s.LoggedZxid)
+	case s.LastLoggedZxid.Epoch() == s.LastRecoveredZxid.Epoch():
+		return fmt.Sprintf("the %d writes up to zxid %v", s.LastLoggedZxid-s.LastRecoveredZxid, s.LastLoggedZxid)
 	}
-	return fmt.Sprintf("the writes up to zxid %v", s.LoggedZxid)
+	return fmt.Sprintf("the writes up to zxid %v", s.LastLoggedZxid)
 }

@@ -115,20 +115,20 @@ func newRestore() *cobra.Command {
 
 // checkRestore implements restore --dry-run. Scripts parse the first zxid that it prints. cfg may be nil.
 func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, out, errs io.Writer) error {
-	done, err := backup.DryRun(cfg, from, at, problemLog(errs))
+	done, err := backup.DryRunRestore(cfg, from, at, problemLog(errs))
 	if err != nil {
 		return err
 	}
 	warnOfRestored(errs, done)
-	fmt.Fprintf(out, "The backup can be restored to zxid %s: %d znodes.\n", done.Zxid, done.Nodes)
+	fmt.Fprintf(out, "The backup can be restored to zxid %s: %d znodes.\n", done.Zxid, done.Znodes)
 	printRestoredTime(out, done)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
 	return nil
 }
 
 func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
-	if done.Damage != nil {
-		fmt.Fprintf(errs, "warning: the backup is damaged: %v. This state was restored completely; others may be lost\n", done.Damage)
+	if done.DamagedFileErr != nil {
+		fmt.Fprintf(errs, "warning: the backup is damaged: %v. This state was restored completely; others may be lost\n", done.DamagedFileErr)
 	}
 	if done.DigestMismatch != nil {
 		fmt.Fprintf(errs, "warning: %v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches\n", done.DigestMismatch)
@@ -139,7 +139,7 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 }
 
 func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
-	if fmt.Fprintf(out, "They are as they were at %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
+	if fmt.Fprintf(out, "They are as they were at %s.", done.Time.Local().Format(timeLayout)); done.BackupEndsBeforeTarget {
 		fmt.Fprint(out, " The backup has nothing later.")
 	}
 	if fmt.Fprintln(out); done.DigestVerified {
@@ -152,8 +152,8 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		return err
 	}
 	held, err := daemon.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
-	if errors.Is(err, daemon.ErrRunning) {
-		return fmt.Errorf("%w: %s: stop it first, with 'troupe stop%s'. Nothing was changed", daemon.ErrRunning, cfg.DataDir, configArgument(path))
+	if errors.Is(err, daemon.ErrAlreadyRunning) {
+		return fmt.Errorf("%w: %s: stop it first, with 'troupe stop%s'. Nothing was changed", daemon.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
 	}
 	if err != nil {
 		return err
@@ -165,14 +165,14 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		return err
 	}
 	warnOfRestored(errs, done)
-	if done.Undone {
-		fmt.Fprintf(out, "%s is back to its data from before the restore, at zxid %s: %d znodes. Start the server.\n", cfg.DataDir, done.Zxid, done.Nodes)
-		printAside(out, done.MovedAside)
+	if done.RevertedEarlierRestore {
+		fmt.Fprintf(out, "%s is back to its data from before the restore, at zxid %s: %d znodes. Start the server.\n", cfg.DataDir, done.Zxid, done.Znodes)
+		printAside(out, done.PreviousDataDirs)
 		return nil
 	}
-	fmt.Fprintf(out, "%s has the backup of zxid %s: %d znodes.\n", cfg.DataDir, done.Zxid, done.Nodes)
+	fmt.Fprintf(out, "%s has the backup of zxid %s: %d znodes.\n", cfg.DataDir, done.Zxid, done.Znodes)
 	printRestoredTime(out, done)
-	printAside(out, done.MovedAside)
+	printAside(out, done.PreviousDataDirs)
 	if done.UndoDir != "" {
 		again, each := "stop the server, run this, and start it", ""
 		if cfg.Ensemble() {
@@ -182,8 +182,8 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	}
 	printServers(out, &done.Membership)
 	switch {
-	case done.ID != 0:
-		fmt.Fprintf(out, "This server keeps its id, %d, and its membership.\n", done.ID)
+	case done.ServerID != 0:
+		fmt.Fprintf(out, "This server keeps its id, %d, and its membership.\n", done.ServerID)
 	case cfg.Gather.Enabled():
 		fmt.Fprintln(out, "This server has no id yet. It gets one from the servers of ensemble.servers, and does not contact those in the backup.")
 	}

@@ -55,11 +55,11 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 	if cfg != nil && !cfg.Admin.Restore && r.apply {
 		return remote.Errorf(remote.PreconditionFailed, "admin.restore.enabled=false forbids restores. Nothing was changed")
 	}
-	if can, err := conn.CanRaiseCounters(ctx); err != nil {
+	if can, err := conn.SupportsSettingVersions(ctx); err != nil {
 		return err
 	} else if !can {
 		return remote.Errorf(remote.PreconditionFailed, "a subtree restore needs cluster version %d, so that versions and sequence numbers do not repeat: upgrade all servers and "+
-			"run 'troupe ensemble finalize'. Servers that follow Apache ZooKeeper have to take over first. Nothing was changed", schema.ClusterVersionRestore)
+			"run 'troupe ensemble finalize'. Servers that follow Apache ZooKeeper have to take over first. Nothing was changed", schema.ClusterVersionSubtreeRestore)
 	}
 	var o backup.Options
 	if cfg != nil {
@@ -69,28 +69,28 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 		memberauth.ConfigureBackup(&o, cfg, r.servers.id, true)
 	}
 	target := cmp.Or(r.plan.as, r.path)
-	x, err := store.Extract(ctx, backup.SubtreeSelection{Target: at, Path: r.path, RestorePath: target, ChangedSince: r.plan.UnchangedSince}, cfg, o)
+	x, err := store.ExtractSubtree(ctx, backup.SubtreeSelection{Target: at, Path: r.path, RestorePath: target, ChangedSince: r.plan.UnchangedSince}, cfg, o)
 	if err != nil {
 		return err
 	}
-	if x.EndsBeforeTarget {
+	if x.BackupEndsBeforeTarget {
 		fmt.Fprintln(errs, "warning: the backup ends before that time")
 	}
 	if x.ClockJump != nil {
 		fmt.Fprintf(errs, "warning: %v\n", x.ClockJump)
 	}
-	for _, gap := range x.Gaps {
+	for _, gap := range x.LogGaps {
 		fmt.Fprintf(errs, "warning: %s. Versions and sequence numbers of restored znodes are raised by a margin of 1,000,000 instead\n", gap)
 	}
-	r.plan.Progress, r.plan.Protected = store.Progress, func(path string) bool { return x.ChangedPaths[path] }
+	r.plan.Progress, r.plan.SkipPath = store.Progress, func(path string) bool { return x.ChangedPaths[path] }
 	plan, err := subtree.NewPlan(ctx, conn, x.Nodes, r.plan.Options)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n", subtree.Printable(r.path), x.Zxid, x.Time.Local().Format(timeLayout), subtree.Printable(target))
+	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n", subtree.QuotePath(r.path), x.Zxid, x.Time.Local().Format(timeLayout), subtree.QuotePath(target))
 	plan.Print(out)
 	warnOfClickHouse(plan, errs)
-	if plan.Count(subtree.Differs) > 0 {
+	if plan.Count(subtree.DiffersButKept) > 0 {
 		fmt.Fprintln(out, "--overwrite also resets the znodes that differ.")
 	}
 	switch {

@@ -22,8 +22,8 @@ import (
 // restore to an earlier time has exactly the writes up to that time.
 func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	t.Parallel()
-	program := servertest.FaultsBinary(t)
-	if err := servers.CheckFaultsBuild(program); err != nil {
+	program := servertest.FaultInjectionBinary(t)
+	if err := servers.CheckFaultInjectionBuild(program); err != nil {
 		t.Fatal(err)
 	}
 	s := startServer(t, servers.ServerSpec{Binary: program, Config: []string{"admin.serverAddress=127.0.0.1", adminPort(t)}})
@@ -32,7 +32,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "backup")
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
 	inject := func(command string) {
-		if err := s.Inject(command); err != nil {
+		if err := s.InjectFault(command); err != nil {
 			t.Fatal(err)
 		}
 	}

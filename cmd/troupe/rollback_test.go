@@ -49,24 +49,24 @@ func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
 	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", holdVersion, "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
 	u.awaitProgress()
-	u.wantClusterVersion(schema.ClusterVersionPrevious)
+	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)
 
 	u.run(0, u.new, stopped)
 	ready(t, u.Servers[0])
 	expect(t, 0, "healthy", "ensemble", "health", configOf(u.Servers[0]), "--wait", testTimeout.String())
 	expect(t, 1, "server 2 runs an earlier release", "ensemble", "finalize", configOf(u.Servers[0]))
 	u.rollAll(u.new)
-	ports, err := servers.FreePorts(3)
+	ports, err := servers.ReserveFreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	expect(t, 0, "server.4", "cli", "--server", u.Addrs(), "reconfig", "-add", fmt.Sprintf("4=127.0.0.1:%d:%d:observer;%d", ports[0], ports[1], ports[2]))
 	expect(t, 0, "", "cli", "--server", u.Addrs(), "reconfig", "-remove", "4")
 	u.awaitProgress()
-	expect(t, 0, fmt.Sprintf("cluster version: %d (held", schema.ClusterVersionPrevious), "ensemble", "members", "--server", u.Addrs())
+	expect(t, 0, fmt.Sprintf("cluster version: %d (held", schema.ClusterVersionOfPreviousRelease), "ensemble", "members", "--server", u.Addrs())
 
 	u.rollAll(u.old)
-	u.wantClusterVersion(schema.ClusterVersionPrevious)
+	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)
 	u.rollAll(u.new)
 	expect(t, 0, "healthy", "ensemble", "health", configOf(u.Servers[1]), "--wait", testTimeout.String())
 	follower := u.Followers(wait.WithTimeout(t, testTimeout))[0]

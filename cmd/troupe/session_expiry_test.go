@@ -24,7 +24,7 @@ import (
 func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 	const slowest = time.Second // maximum latency of a reply, measured in the server's CPU time
 	sessions, each, slowestWrite, longest := 20, 5000, slowest, 2*time.Minute
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		sessions, slowestWrite, longest = 100, 8*time.Minute, 8*time.Minute
 	}
 	s := foreground(t, "admin.enableServer=false", "maxClientCnxns=0", "tickTime=500", "maxSessionTimeout=40000")
@@ -32,7 +32,7 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 	defer cancel()
 	observer := dial(t, optionsOf(s.Addr))
 	counts := slices.Repeat([]int{each}, sessions) // number of ephemerals per session
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		counts = append(counts, 1_000_000)
 	}
 	for i := range counts {

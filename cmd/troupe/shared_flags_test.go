@@ -39,7 +39,7 @@ func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
 	t.Parallel()
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	certtest.Write(t, dir, map[string][]byte{"server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

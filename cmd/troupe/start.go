@@ -77,7 +77,7 @@ func (b *startOptions) check(errs io.Writer) (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, port := daemon.Address(cfg); port == 0 {
+	if _, port := daemon.ClientAddress(cfg); port == 0 {
 		return nil, errors.New("clientPort=0 takes any free port, which clients would not know: set a fixed port for a background server")
 	}
 	return cfg, nil
@@ -106,19 +106,19 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	logPath := b.log(cfg)
 	fmt.Fprint(out, "Starting troupe ... ")
-	noted := takeover.HasStaleFilesNotice(cfg)
+	noted := takeover.HasStaleDataWarningFile(cfg)
 	s, err := b.launch(cfg)
 	if err == nil && !s.Ready && b.wait > 0 {
 		err = fmt.Errorf("the server does not serve clients yet; process %d is still starting, see %s", s.Pid, logPath)
 	}
 	if err != nil {
 		fmt.Fprintln(out, "FAILED TO START")
-		if running, ok := errors.AsType[*daemon.RunningError](err); ok && running.Pid > 0 {
-			return fmt.Errorf("already running as process %d: %w", running.Pid, daemon.ErrRunning)
+		if running, ok := errors.AsType[*daemon.AlreadyRunningError](err); ok && running.Pid > 0 {
+			return fmt.Errorf("already running as process %d: %w", running.Pid, daemon.ErrAlreadyRunning)
 		}
 		return err
 	}
-	host, port := daemon.Address(cfg)
+	host, port := daemon.ClientAddress(cfg)
 	at := net.JoinHostPort(host, strconv.Itoa(port))
 	does := "serves on " + at
 	switch {
@@ -128,9 +128,9 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		does = "listens on " + at
 	}
 	fmt.Fprintf(out, "STARTED\nProcess %d %s, its log is %s\n", s.Pid, does, logPath)
-	s.Warn(errs)
-	if !noted && takeover.HasStaleFilesNotice(cfg) {
-		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleFilesWarning)
+	s.PrintWarning(errs)
+	if !noted && takeover.HasStaleDataWarningFile(cfg) {
+		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleDataWarning)
 	}
 	return nil
 }

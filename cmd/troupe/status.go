@@ -51,7 +51,7 @@ func newStatus() *cobra.Command {
 			}
 			var s serverStatus
 			err = s.read(cmd.Context(), cfg, io.Discard)
-			s.Result = remote.ResultOf(serverlog.WithConfigKeyNames(cfg, err))
+			s.Result = remote.ResultOf(serverlog.TranslateConfigKeys(cfg, err))
 			if err != nil {
 				err = cli.ErrFailed
 			}
@@ -85,7 +85,7 @@ func status(ctx context.Context, cfg *config.Config, out io.Writer) error {
 
 // read determines the status and prints it as text. It returns an error unless the server serves clients.
 func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writer) error {
-	pid, running, err := daemon.LiveLockHolder(cfg.DataDir)
+	pid, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir)
 	if s.Running, s.Warnings = running, []string{}; running {
 		s.PID = pid
 	}
@@ -96,23 +96,23 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	case err != nil:
 		return err
 	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
-		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one crashed; see %s", cfg.DataDir, daemon.OutFilePath(daemon.LogFilePath(cfg.DataDir)))
+		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one crashed; see %s", cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
 		if why := daemon.ExitReason(cfg.DataDir); why != "" {
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one exited with this error: %s", cfg.DataDir, why)
 		}
-		if daemon.ExitReasonLost(cfg.DataDir) {
+		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one exited without recording a reason; is the disk full? See 'troupe help troubleshooting'", cfg.DataDir)
 		}
 		return remote.Errorf(remote.NotRunning, "no server runs on %s", cfg.DataDir)
 	}
-	host, port := daemon.Address(cfg)
+	host, port := daemon.ClientAddress(cfg)
 	if port == 0 {
 		return fmt.Errorf("%s its port is unknown, because clientPort=0 selects any free port: see its log", what)
 	}
 	fmt.Fprintf(out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, host, cfg.Secure.Only)
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only
-	mode, err := daemon.Mode(ctx, cfg)
+	mode, err := daemon.ServerMode(ctx, cfg)
 	if r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); err == nil { // earlier releases do not report it
 		s.Ensemble = &r
 	}

@@ -62,7 +62,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	if err != nil {
 		return err
 	}
-	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); err != nil || !running || !cfg.Ensemble() && !g.refuse {
+	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); err != nil || !running || !cfg.Ensemble() && !g.refuse {
 		return nil // nothing to guard; any error is reported by the stop itself
 	}
 	ctx := cmd.Context()

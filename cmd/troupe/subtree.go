@@ -81,13 +81,13 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 		secure := *cfg
 		secure.Secure.Only, cfg = true, &secure
 	}
-	ownHost, _ := daemon.Address(cfg)
+	ownHost, _ := daemon.ClientAddress(cfg)
 	var settings func(string) *tls.Config
 	switch {
 	case given != nil && cfg.Secure.Only:
 		settings = func(host string) *tls.Config { return memberauth.UserTLS(f.id, cfg, host == ownHost, host) }
 	case cfg.Secure.Only:
-		own, err := daemon.TLS(cfg)
+		own, err := daemon.ClientTLS(cfg)
 		if err != nil {
 			return o, nil, fmt.Errorf("%w; give a client certificate with --tls-cert and --tls-ca", err)
 		}
@@ -104,7 +104,7 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 	o, auth = f.id.ClientOptions()
 	f.id.TLS = given
 	for _, member := range backup.MemberConfigs(cfg) {
-		host, port := daemon.Address(member)
+		host, port := daemon.ClientAddress(member)
 		if address := net.JoinHostPort(host, strconv.Itoa(port)); port != 0 && !slices.Contains(o.Servers, address) {
 			o.Servers = append(o.Servers, address)
 		}
@@ -123,8 +123,8 @@ func znodeFlag(name, value string) (string, error) {
 	switch {
 	case !wire.ValidKeeperPath(value):
 		return "", &usageError{fmt.Errorf("--%s is %q; want the path of a znode, as in /app", name, value)}
-	case subtree.IsReserved(value):
-		return "", &usageError{fmt.Errorf("--%s: %s is reserved for the server", name, subtree.Printable(value))}
+	case subtree.IsSystemPath(value):
+		return "", &usageError{fmt.Errorf("--%s: %s is reserved for the server", name, subtree.QuotePath(value))}
 	}
 	return value, nil
 }
@@ -159,7 +159,7 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	const maxListed = 20
 	done, err := plan.Apply(ctx)
 	for _, path := range done.Conflicts[:min(len(done.Conflicts), maxListed)] {
-		fmt.Fprintf(out, "  %-9s  %s\n", "conflict", subtree.Printable(path))
+		fmt.Fprintf(out, "  %-9s  %s\n", "conflict", subtree.QuotePath(path))
 	}
 	fmt.Fprintf(out, "Applied: %d created, %d overwritten, %d conflicts.\n", done.Created, done.Overwritten, len(done.Conflicts))
 	switch {

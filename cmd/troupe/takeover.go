@@ -110,8 +110,8 @@ func newTakeover() *cobra.Command {
 // and otherwise 0. It returns an error if clients have written to the old ensemble since.
 func handedOver(cfg *config.Config) (wire.Zxid, error) {
 	known, err := metadata.LoadMigrationState(cfg.DataDir, nil)
-	if err == nil && known.SplitBrain != "" && len(cfg.Follow) > 0 {
-		err = fmt.Errorf("taken over, but %s", known.SplitBrain)
+	if err == nil && known.SplitBrainReport != "" && len(cfg.Follow) > 0 {
+		err = fmt.Errorf("taken over, but %s", known.SplitBrainReport)
 	}
 	return known.CutoverZxid, err
 }
@@ -119,14 +119,14 @@ func handedOver(cfg *config.Config) (wire.Zxid, error) {
 // reportOutcome prints the outcome of a successful takeover, or returns that of a failed one.
 func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err error, out io.Writer) error {
 	switch {
-	case errors.Is(err, apache.ErrInProgress):
+	case errors.Is(err, apache.ErrTakeoverInProgress):
 		return fmt.Errorf("%w; check again with 'troupe takeover --result'", err)
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
-	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
+	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
 		return fmt.Errorf("%w: the old ensemble has handed over, and the new one has no leader yet; 'troupe status' says why. "+
-			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrInProgress)
+			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrTakeoverInProgress)
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
@@ -150,7 +150,7 @@ func awaitLeader(ctx context.Context, cfg *config.Config) bool {
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()
 	for {
-		if mode, err := daemon.Mode(ctx, cfg); err == nil && mode != "observer" {
+		if mode, err := daemon.ServerMode(ctx, cfg); err == nil && mode != "observer" {
 			return true
 		}
 		select {
@@ -166,7 +166,7 @@ func awaitLeader(ctx context.Context, cfg *config.Config) bool {
 func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io.Writer) (wire.Zxid, error) {
 	interrupted, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); err != nil {
+	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); err != nil {
 		return 0, err
 	} else if !running {
 		return 0, fmt.Errorf("no server runs on %s", cfg.DataDir)
@@ -185,7 +185,7 @@ func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io
 	}
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout+time.Second)
 	defer cancel()
-	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)})
+	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)})
 }
 
 // verifyPortClosed returns an error if an old server's client port still accepts connections.
@@ -213,7 +213,7 @@ func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) 
 		other := *cfg
 		other.ClientAddress, other.ClientPort, other.Secure = s.Host, port, config.Secure{} // probe without TLS
 		address := net.JoinHostPort(s.Host, strconv.Itoa(port))
-		mode, err := daemon.Mode(ctx, &other)
+		mode, err := daemon.ServerMode(ctx, &other)
 		if err != nil {
 			return fmt.Errorf("%s does not follow the old ensemble: %w", address, err)
 		}

@@ -77,7 +77,7 @@ func TestTakeover_ReportsCompletionOnEveryServer(t *testing.T) {
 		{"", "--reconfigure", "has handed over already", 1},
 		{"there are two ensembles", "--result", "taken over, but there are two ensembles", 1},
 	} {
-		if err := metadata.SaveMigrationState(dir, nil, metadata.MigrationState{CutoverZxid: 7, SplitBrain: c.divided}); err != nil {
+		if err := metadata.SaveMigrationState(dir, nil, metadata.MigrationState{CutoverZxid: 7, SplitBrainReport: c.divided}); err != nil {
 			t.Fatal(err)
 		}
 		wait.Until(t, c.flag+" says "+c.want, func() bool { // a busy server may answer too late

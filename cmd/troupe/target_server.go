@@ -72,7 +72,7 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 		}
 	}
 	if t.id, err = t.login.Resolve(cmd.ErrOrStderr()); err == nil && t.http != "" {
-		_, err = t.id.AdminAt(t.http)
+		_, err = t.id.AdminClientAt(t.http)
 	}
 	return err
 }
@@ -87,12 +87,12 @@ func (c *configFlag) loadFullOrPartial() (*config.Config, error) {
 
 // admin returns a client for the target's admin API. With --server, it asks all listed servers for their health, and
 // uses the best informed one, preferably the leader.
-func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
+func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 	switch {
 	case t.cfg != nil:
-		return t.id.LocalAdmin(ctx, t.cfg)
+		return t.id.LocalAdminClient(ctx, t.cfg)
 	case t.http != "":
-		return t.id.AdminAt(t.http)
+		return t.id.AdminClientAt(t.http)
 	}
 	r, err := members.FetchHealth(ctx, t.id.TLS, t.servers)
 	if err != nil {
@@ -106,7 +106,7 @@ func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
 }
 
 // adminOf returns the admin API of a member.
-func (t *target) adminOf(m health.Member) (*remote.Admin, error) {
+func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
 	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !(isLoopback(m.Host) && t.isLocal()) {
 		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on that machine, with its zoo.cfg", m.ID)
@@ -117,7 +117,7 @@ func (t *target) adminOf(m health.Member) (*remote.Admin, error) {
 	if t.cfg != nil {
 		u.Path = t.cfg.Admin.CommandURL
 	}
-	return t.id.AdminAt(u.String())
+	return t.id.AdminClientAt(u.String())
 }
 
 // isLocal reports whether the target runs on this machine, so that loopback addresses it reports can be dialed.
@@ -140,7 +140,7 @@ func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 // memberAdmin is the admin API of one member, or the reason why it is out of reach.
 type memberAdmin struct {
 	health.Member
-	admin *remote.Admin
+	admin *remote.AdminClient
 	err   error
 }
 
@@ -205,8 +205,8 @@ func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
 	return fetchHealth(ctx, admin)
 }
 
-func fetchHealth(ctx context.Context, admin *remote.Admin) (r health.Report, err error) {
-	status, body, err := admin.GetPublic(ctx, "/health")
+func fetchHealth(ctx context.Context, admin *remote.AdminClient) (r health.Report, err error) {
+	status, body, err := admin.GetUnauthenticated(ctx, "/health")
 	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
 		err = fmt.Errorf("/health returned status %d and no report: the server may run an earlier release", status)
 	}
@@ -225,7 +225,7 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 			}
 		}
 		e = members.FromMembership(listWithClientPorts(t.cfg), client.Options{TLS: t.peerTLS()})
-	case errors.Is(why, members.ErrNoHealth):
+	case errors.Is(why, members.ErrHealthUnsupported):
 		dial, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
 		o, auth := t.id.ClientOptions()
@@ -238,8 +238,8 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 	default:
 		return r, false
 	}
-	states := e.States(ctx)
-	if !slices.ContainsFunc(states, func(s members.State) bool { return s.Err == nil }) {
+	states := e.ServerStates(ctx)
+	if !slices.ContainsFunc(states, func(s members.ServerState) bool { return s.Err == nil }) {
 		return r, false
 	}
 	return e.Health(ctx, states), true
@@ -249,7 +249,7 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 func listWithClientPorts(cfg *config.Config) serverlist.Membership {
 	list := cfg.List()
 	if list.Servers = slices.Clone(list.Servers); !cfg.Ensemble() {
-		host, port := daemon.Address(cfg)
+		host, port := daemon.ClientAddress(cfg)
 		self := serverlist.Server{ID: max(cfg.MyID, 1), Role: serverlist.Participant, ClientAddress: host, ClientPort: port}
 		self.Host = host
 		return serverlist.Membership{Servers: []serverlist.Server{self}}

@@ -48,7 +48,7 @@ var topKeys = map[string]struct {
 	"cost":     {func(u admission.ClientUsage) float64 { return u.Cost }, admission.PathUsage.Cost},
 	"requests": {func(u admission.ClientUsage) float64 { return u.Requests }, func(u admission.PathUsage) float64 { return u.Requests }},
 	"bytes":    {func(u admission.ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u admission.PathUsage) float64 { return u.Bytes }},
-	"wait":     {func(u admission.ClientUsage) float64 { return u.MeanWaiting }, func(u admission.PathUsage) float64 { return u.MeanWaiting }},
+	"wait":     {func(u admission.ClientUsage) float64 { return u.MeanQueuedConns }, func(u admission.PathUsage) float64 { return u.MeanOutstanding }},
 	"watches":  {func(u admission.ClientUsage) float64 { return float64(u.Watches) }, func(u admission.PathUsage) float64 { return u.Watches }},
 	"memory":   {func(u admission.ClientUsage) float64 { return float64(u.Memory) }, func(u admission.PathUsage) float64 { return u.Watches }},
 }
@@ -187,7 +187,7 @@ func askMembers[T any](ctx context.Context, t *target, command string) (answers 
 func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	ask := func(admin *remote.Admin, err error) error {
+	ask := func(admin *remote.AdminClient, err error) error {
 		const spare = 4 // fetch four times as many rows, since the server ranks paths by a combined measure
 		if err != nil {
 			return err
@@ -219,14 +219,14 @@ func (t *topCommand) render(r topResult) []byte {
 	fmt.Fprintln(w, "CLIENT\tCOST/S\tREQ/S\tWRITES/S\tIN/S\tOUT/S\tWAITING\tCONNS\tWATCHES\tEPHEMERALS\tMEMORY\tNOTES")
 	for _, u := range r.Clients {
 		fmt.Fprintf(w, "%s\t%.0f\t%.0f\t%.0f\t%s\t%s\t%.1f\t%d\t%d\t%d\t%s\t%s\n", printable(u.Client), u.Cost, u.Requests, u.Writes, binarySize(u.BytesIn),
-			binarySize(u.BytesOut), u.MeanWaiting, u.Connections, u.Watches, u.Ephemerals, binarySize(float64(u.Memory)), clientNotes(u))
+			binarySize(u.BytesOut), u.MeanQueuedConns, u.Connections, u.Watches, u.Ephemerals, binarySize(float64(u.Memory)), clientNotes(u))
 	}
 	fmt.Fprintln(w, "\nPATH\tREQ/S\tBYTES/S\tWAITING\tWATCHES")
 	for _, u := range r.Paths {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
-		fmt.Fprintf(w, "%s\t%.0f\t%s\t%.1f\t%.0f\n", printable(u.Path), u.Requests, binarySize(u.Bytes), u.MeanWaiting, u.Watches)
+		fmt.Fprintf(w, "%s\t%.0f\t%s\t%.1f\t%.0f\n", printable(u.Path), u.Requests, binarySize(u.Bytes), u.MeanOutstanding, u.Watches)
 	}
 	_ = w.Flush() // a bytes.Buffer does not fail
 	return b.Bytes()
@@ -247,13 +247,13 @@ func clientNotes(u admission.ClientUsage) string {
 	if u.Weight != 1 {
 		notes = append(notes, fmt.Sprint("weight ", u.Weight))
 	}
-	if u.Limit > 0 {
-		notes = append(notes, fmt.Sprintf("limit %d/s", u.Limit))
+	if u.RateLimit > 0 {
+		notes = append(notes, fmt.Sprintf("limit %d/s", u.RateLimit))
 	}
 	if u.DetachedSessions > 0 {
 		notes = append(notes, fmt.Sprint("abandoned sessions: ", u.DetachedSessions))
 	}
-	if u.Refused {
+	if u.RefusedForMemory {
 		notes = append(notes, "REFUSED: memory is low")
 	}
 	return strings.Join(notes, ", ")

@@ -26,14 +26,14 @@ func newTransferLeadership() *cobra.Command {
 		Short:   "Make another server the leader",
 		Long:    transferLong,
 		Example: "  troupe ensemble transfer-leadership zoo.cfg\n  troupe ensemble transfer-leadership zoo.cfg --to 2",
-	}, func(ctx context.Context, admin *remote.Admin) (string, any, error) {
+	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		return transferLeadership(ctx, admin, to)
 	})
 	cmd.Flags().StringVar(&to, "to", "", "the id of the next leader")
 	return cmd
 }
 
-func transferLeadership(ctx context.Context, admin *remote.Admin, to string) (string, any, error) {
+func transferLeadership(ctx context.Context, admin *remote.AdminClient, to string) (string, any, error) {
 	var answer struct {
 		remote.Result
 		From wire.ServerID `json:"from"`

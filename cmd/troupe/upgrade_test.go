@@ -31,7 +31,7 @@ func startReleased(t *testing.T, voters, observers int) *upgrade {
 	t.Helper()
 	u := &upgrade{T: t, old: releasedBinary(t), new: binary(t)}
 	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: voters, Observers: observers, Config: []string{"snapCount=500"}})
-	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 4, OptionalACL: laterACL})
+	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 4, RejectableACL: ipv6ACL})
 	u.awaitProgress()
 	return u
 }
@@ -143,7 +143,7 @@ func (u *upgrade) equal() {
 // release's version, and the last record the current one.
 func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 	u.Helper()
-	dirs, err := persistence.Locate(filepath.Join(u.Servers[server].Dir, "data"), "", persistence.Options{})
+	dirs, err := persistence.LocateActiveDirs(filepath.Join(u.Servers[server].Dir, "data"), "", persistence.Options{})
 	if err != nil {
 		u.Fatal(err)
 	}
@@ -177,7 +177,7 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 	t.Parallel()
 	for _, observers := range []int{0, 1} {
-		if observers > 0 && !servertest.LongEnabled() {
+		if observers > 0 && !servertest.LongTestsEnabled() {
 			break
 		}
 		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			n := 3 + observers
 			u.run(first, u.new, killed) // so that a server with the released binary leads
 			u.run((first+1)%n, u.new, stopped)
-			if servertest.LongEnabled() {
+			if servertest.LongTestsEnabled() {
 				u.run(first, u.old, emptied) // roll back and forward with an empty disk, so that snapshots are sent between releases in both directions
 				u.run(first, u.new, emptied)
 			}

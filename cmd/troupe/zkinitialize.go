@@ -50,11 +50,11 @@ func (s *script) initialize(args []string) int {
 	cfg, err := (&configFlag{path: path}).loadPartial()
 	if err != nil {
 		fmt.Fprintln(s.out, "Unable to determine dataDir from", path)
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
-	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); running || err != nil {
-		complain(s.errs, errors.Join(err, fmt.Errorf("a server may be running on %s: stop it first", cfg.DataDir)))
+	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); running || err != nil {
+		printError(s.errs, errors.Join(err, fmt.Errorf("a server may be running on %s: stop it first", cfg.DataDir)))
 		return 1
 	}
 	if force {
@@ -73,7 +73,7 @@ func (s *script) initialize(args []string) int {
 		return 1
 	}
 	if err := recreateDirs(cfg.DataDir, cfg.DataLogDir, old, myID); err != nil {
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	if myID == "" {

@@ -36,7 +36,7 @@ func (s *script) server(args []string) int {
 	args = append(args, "", "") // pad to at least two arguments
 	action, path := args[0], zooCfg(dir, args[1])
 	fmt.Fprintln(s.errs, "Using config:", path)
-	s.variable = config.ScriptEnvironment(filepath.Dir(path))
+	s.variable = config.EnvFromStartScripts(filepath.Dir(path))
 	b := &startOptions{configFlag: configFlag{path: path}, wait: zkServerWait, logPath: s.serverLog()}
 	switch action {
 	case "start":
@@ -54,7 +54,7 @@ func (s *script) server(args []string) int {
 	case "start-foreground":
 		return s.foreground(path)
 	case "version":
-		fmt.Fprintln(s.out, "Troupe, in place of Apache ZooKeeper, version", version.ReadBuild().ZooKeeperFormat())
+		fmt.Fprintln(s.out, "Troupe, in place of Apache ZooKeeper, version", version.ReadBuild().ZooKeeperVersionString())
 	case "print-cmd":
 		program, err := os.Executable()
 		if err != nil {
@@ -98,31 +98,31 @@ func (s *script) start(b *startOptions) int {
 	if err == nil && b.logPath != "" {
 		err = os.MkdirAll(filepath.Dir(b.logPath), 0o755)
 	}
-	noted := err == nil && takeover.HasStaleFilesNotice(cfg)
+	noted := err == nil && takeover.HasStaleDataWarningFile(cfg)
 	var started daemon.LaunchResult
 	if err == nil {
 		started, err = b.launch(cfg)
 	}
-	var running *daemon.RunningError
+	var running *daemon.AlreadyRunningError
 	switch {
 	case errors.As(err, &running) && running.Pid > 0:
 		fmt.Fprintf(s.out, "already running as process %d.\n", running.Pid)
 		return 1
 	case err != nil:
 		fmt.Fprintln(s.out, "FAILED TO START")
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	path := s.pidFile(cfg)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(strconv.Itoa(started.Pid)), 0o644)); err != nil {
 		fmt.Fprintln(s.out, "FAILED TO WRITE PID")
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	fmt.Fprintln(s.out, "STARTED")
-	started.Warn(s.errs)
-	if !noted && takeover.HasStaleFilesNotice(cfg) {
-		fmt.Fprintln(s.errs, "Imported the data of Apache ZooKeeper:", takeover.StaleFilesWarning)
+	started.PrintWarning(s.errs)
+	if !noted && takeover.HasStaleDataWarningFile(cfg) {
+		fmt.Fprintln(s.errs, "Imported the data of Apache ZooKeeper:", takeover.StaleDataWarning)
 	}
 	return 0
 }
@@ -133,7 +133,7 @@ func (s *script) stop(c *configFlag) int {
 	cfg, err := c.loadPartial()
 	if err != nil {
 		fmt.Fprintln(s.out, "no zookeeper to stop (could not find its dataDir)")
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 0
 	}
 	path := s.pidFile(cfg)
@@ -142,7 +142,7 @@ func (s *script) stop(c *configFlag) int {
 	pid, err := daemon.Terminate(ctx, cfg.DataDir)
 	if err != nil {
 		fmt.Fprintln(s.out, "FAILED TO STOP")
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	if os.Remove(path) != nil && pid == 0 {
@@ -158,12 +158,12 @@ func (s *script) status(c *configFlag) int {
 	cfg, err := c.loadPartial()
 	port := 0
 	if err == nil {
-		_, port = daemon.Address(cfg)
+		_, port = daemon.ClientAddress(cfg)
 	}
 	if port == 0 {
 		fmt.Fprintln(s.out, "Unable to find either secure or unsecure client port in any configs. Terminating.")
 		if err != nil {
-			complain(s.errs, err)
+			printError(s.errs, err)
 		}
 		return 1
 	}
@@ -172,10 +172,10 @@ func (s *script) status(c *configFlag) int {
 		host = cfg.Secure.Address
 	}
 	fmt.Fprintf(s.out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, cmp.Or(host, "localhost"), cfg.Secure.Only)
-	mode, err := daemon.Mode(context.Background(), cfg)
+	mode, err := daemon.ServerMode(context.Background(), cfg)
 	if err != nil {
 		fmt.Fprintln(s.out, "Error contacting service. It is probably not running.")
-		complain(s.errs, err)
+		printError(s.errs, err)
 		return 1
 	}
 	fmt.Fprintln(s.out, "Mode:", mode)

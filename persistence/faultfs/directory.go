@@ -151,9 +151,9 @@ func (f *file) replace(s span) {
 	}
 }
 
-// PowerLoss crashes the disk and returns an in-memory disk with what survives. The result depends only on the seed and
+// AfterPowerLoss crashes the disk and returns an in-memory disk with what survives. The result depends only on the seed and
 // the operations so far.
-func (d *Disk) PowerLoss() (*Disk, error) {
+func (d *Disk) AfterPowerLoss() (*Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next, err := d.after(func(a, next *directory, left *memory) error {
@@ -183,9 +183,9 @@ func (d *Disk) PowerLoss() (*Disk, error) {
 	return next, nil
 }
 
-// Kill simulates kill -9 of the process: it returns an in-memory disk with everything that was written, whether durable
+// KillProcess simulates kill -9 of the process: it returns an in-memory disk with everything that was written, whether durable
 // or not.
-func (d *Disk) Kill() (*Disk, error) {
+func (d *Disk) KillProcess() (*Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next, err := d.after(func(a, next *directory, left *memory) error {

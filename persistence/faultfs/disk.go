@@ -118,9 +118,9 @@ func (d *Disk) FailAlways(op Op, err error) {
 	d.broken[op] = err
 }
 
-// CrashAt makes the disk crash at the nth operation from now, of any kind. That operation may take effect completely,
+// CrashAtNthOp makes the disk crash at the nth operation from now, of any kind. That operation may take effect completely,
 // partly or not at all. It and all later operations return ErrCrashed.
-func (d *Disk) CrashAt(n int) {
+func (d *Disk) CrashAtNthOp(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.crashAt = d.ops + n
@@ -156,9 +156,9 @@ func (d *Disk) IgnoreSyncDir() {
 	d.ignoreSyncDir = true
 }
 
-// IgnoreRewrites drops writes whose bytes equal the file's cached content. It simulates a server that does not rewrite
+// DropIdenticalWrites drops writes whose bytes equal the file's cached content. It simulates a server that does not rewrite
 // the data that a failed sync has lost.
-func (d *Disk) IgnoreRewrites() {
+func (d *Disk) DropIdenticalWrites() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ignoreRewrites = true

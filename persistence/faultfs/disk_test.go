@@ -66,7 +66,7 @@ func outcomes(t *testing.T, fd storage.FileDesc, run func(d *faultfs.Disk, s sto
 	for seed := range int64(200) {
 		d := faultfs.New(seed, nil)
 		run(d, open(t, d))
-		left, err := d.PowerLoss()
+		left, err := d.AfterPowerLoss()
 		require.NoError(t, err)
 		all[read(t, open(t, left), fd)]++
 	}
@@ -158,7 +158,7 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 	if _, err := d.Open("dir"); !errors.Is(err, syscall.EAGAIN) {
 		t.Errorf("second Open: %v, want EAGAIN", err)
 	}
-	next, err := d.Kill()
+	next, err := d.KillProcess()
 	require.NoError(t, err)
 	if got := read(t, open(t, next), journal); got != "ab" {
 		t.Errorf("content after the kill = %q, want ab", got)
@@ -171,9 +171,9 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 	for seed := range int64(50) {
 		d := faultfs.New(seed, nil)
 		create(t, open(t, d), journal, "ab")
-		next, err := d.Kill()
+		next, err := d.KillProcess()
 		require.NoError(t, err)
-		left, err := next.PowerLoss()
+		left, err := next.AfterPowerLoss()
 		require.NoError(t, err)
 		if read(t, open(t, left), journal) != "ab" {
 			lost++
@@ -211,7 +211,7 @@ func TestFail_InjectsErrorIntoNthOperation(t *testing.T) {
 	if d.OpCount() != 5 {
 		t.Errorf("operations = %d, want 5", d.OpCount())
 	}
-	d.CrashAt(2)
+	d.CrashAtNthOp(2)
 	require.NoError(t, w.Sync())
 	if _, err := w.Write([]byte("b")); !errors.Is(err, faultfs.ErrCrashed) || !d.Crashed() {
 		t.Errorf("Write: %v, want ErrCrashed and a crashed disk", err)
@@ -251,7 +251,7 @@ func TestDisk_WorksOnTopOfRealFiles(t *testing.T) {
 		require.NoError(t, errors.Join(db.Close(), s.Close()))
 	}
 	s := open(t, d)
-	left, err := d.Kill()
+	left, err := d.KillProcess()
 	require.NoError(t, errors.Join(err, s.Close()))
 	db, err := leveldb.Open(open(t, left), nil)
 	require.NoError(t, err)

@@ -7,7 +7,7 @@
 // persistence.Options.Open. A Disk knows how much of each file was written, how
 // much was synced, and whether the file's name is durable:
 //
-//   - Synced data survive PowerLoss, if the name is durable.
+//   - Synced data survive AfterPowerLoss, if the name is durable.
 //   - Of data that were written and not synced, the seed decides what survives:
 //     nothing, a prefix, or all of them with some sectors as zeros.
 //   - A failed Sync loses the data that it should have made durable. As in a
@@ -21,7 +21,7 @@
 // directories that are removed. A new directory is durable at once, since
 // persistence.OpenFiles syncs it.
 //
-// Kill simulates the end of only the process, so everything that was written survives.
+// KillProcess simulates the end of only the process, so everything that was written survives.
 //
 // A Disk passes LevelDB's operations on to another storage, which is in memory or
 // given to New.

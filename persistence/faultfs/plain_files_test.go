@@ -23,10 +23,10 @@ func leaves(t *testing.T, run func(d *faultfs.Disk), kill bool) map[string]int {
 		run(d)
 		var err error
 		if kill {
-			d, err = d.Kill()
+			d, err = d.KillProcess()
 			require.NoError(t, err)
 		}
-		if d, err = d.PowerLoss(); err != nil {
+		if d, err = d.AfterPowerLoss(); err != nil {
 			t.Fatal(err)
 		}
 		names, err := d.ReadDir("dir")
@@ -108,7 +108,7 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	if names, err := d.ReadDir("dir/"); err != nil || !slices.Equal(names, []string{"a", "b"}) {
 		t.Errorf("ReadDir = %v, %v; want a and b", names, err)
 	}
-	d.CrashAt(1)
+	d.CrashAtNthOp(1)
 	if err := d.SyncDir("dir"); !errors.Is(err, faultfs.ErrCrashed) {
 		t.Errorf("SyncDir after a crash: %v, want ErrCrashed", err)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 )
 
-// LosePower rewrites the real files of all open directories to what PowerLoss would leave. The disk is crashed
+// PowerLossOnRealFiles rewrites the real files of all open directories to what AfterPowerLoss would leave. The disk is crashed
 // afterwards, and the process should exit.
-func (d *Disk) LosePower() error {
-	left, err := d.PowerLoss()
+func (d *Disk) PowerLossOnRealFiles() error {
+	left, err := d.AfterPowerLoss()
 	if err != nil {
 		return err
 	}

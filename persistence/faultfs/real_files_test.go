@@ -28,7 +28,7 @@ func TestLosePower_DropsUnsyncedDataOfRealFiles(t *testing.T) {
 		_, err = w.Write([]byte("cd"))
 		require.NoError(t, err)
 		create(t, s, table, "t") // the file's directory entry is not synced
-		require.NoError(t, d.LosePower())
+		require.NoError(t, d.PowerLossOnRealFiles())
 		if _, err := w.Write([]byte("e")); !errors.Is(err, faultfs.ErrCrashed) {
 			t.Fatalf("Write to a crashed disk = %v, want ErrCrashed", err)
 		}
@@ -56,7 +56,7 @@ func TestLosePower_DoesNotAffectClosedDirectories(t *testing.T) {
 	s, err := d.Open(dir)
 	require.NoError(t, err)
 	require.NoError(t, errors.Join(create(t, s, journal, "ab").Close(), s.Close()))
-	require.NoError(t, d.LosePower())
+	require.NoError(t, d.PowerLossOnRealFiles())
 	if b, err := os.ReadFile(filepath.Join(dir, "000001.log")); err != nil || string(b) != "ab" {
 		t.Errorf("file content = %q, %v; want \"ab\"", b, err)
 	}

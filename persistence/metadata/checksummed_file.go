@@ -20,10 +20,10 @@ const DirName = "troupe"
 
 // Files lists the checksummed metadata files. persistence.Open verifies all except MembershipFile, which only a
 // self-managed server needs.
-var Files = []File{MembershipFile, VotersFile, migrationFile, unreachableFile, retiredClustersFile, RestoredFile, AsideFile}
+var Files = []File{MembershipFile, QuorumRulesFile, migrationFile, unreachableFile, retiredClustersFile, RestoreRecordFile, PendingMoveFile}
 
-// RepairsFile has the times of the automatic repairs, one Unix time per line. Releases up to commit a337e7b8 ignore it.
-var RepairsFile = File{Name: "repairs", what: "the times of automatic repairs"}
+// RepairTimesFile has the times of the automatic repairs, one Unix time per line. Releases up to commit a337e7b8 ignore it.
+var RepairTimesFile = File{Name: "repairs", what: "the times of automatic repairs"}
 
 // Verify returns the error of the first file that can't be read. A missing file is no error.
 func Verify(h Dir, files []File) error {
@@ -77,7 +77,7 @@ func (f File) Read(h Dir) (string, error) {
 	case IsLaterVersion(b, f.head()):
 		return "", diskerr.NewerFormat(h.data, fmt.Sprintf("file %s is of a later version", f.Name))
 	case !known || string(b[end:]) != textSum(b[:end]):
-		return "", diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s does not match its checksum", f.Name))
+		return "", diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s does not match its checksum", f.Name))
 	}
 	return string(text), nil
 }
@@ -117,5 +117,5 @@ func (f File) Write(h Dir, text string) error {
 	return nil
 }
 
-// AsideFile records which replaced data are to be moved aside, and to where. Releases up to commit 2588b20 ignore it.
-var AsideFile = File{Name: "aside", what: "which data to move aside"}
+// PendingMoveFile records which replaced data are to be moved aside, and to where. Releases up to commit 2588b20 ignore it.
+var PendingMoveFile = File{Name: "aside", what: "which data to move aside"}

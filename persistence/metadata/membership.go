@@ -16,7 +16,7 @@ type Membership struct {
 	Config   string        `json:"Servers,omitempty"` // the last known configuration, in the format of /zookeeper/config
 	// InitialCluster is the initial membership with which this server has bootstrapped an ensemble, or has promised to.
 	InitialCluster string `json:"Founding,omitempty"`
-	SeenEnsemble   bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
+	EnsembleExists bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
 	Leaving        bool   `json:"Leaving,omitempty"` // the server has asked to leave the ensemble
 	HasLeft        bool   `json:"Left,omitempty"`    // the server has left, and rejoins only after a restart
 }
@@ -32,7 +32,7 @@ func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err e
 		return m, err
 	}
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
-		return m, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s: %v", MembershipFile.Name, err))
+		return m, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s: %v", MembershipFile.Name, err))
 	}
 	return m, nil
 }

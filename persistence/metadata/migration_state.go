@@ -11,13 +11,13 @@ import (
 
 // MigrationState is what a server persists about the Apache ZooKeeper ensemble that it migrates from.
 type MigrationState struct {
-	// ElectionAddresses are the election addresses of the old servers. They are stored once this server acknowledges
+	// OldElectionAddresses are the election addresses of the old servers. They are stored once this server acknowledges
 	// the old ensemble's writes, because that ensemble may then need this server's vote to elect a leader.
-	ElectionAddresses []string
+	OldElectionAddresses []string
 	// CutoverZxid is the old ensemble's last transaction; 0 until the cutover.
 	CutoverZxid wire.Zxid
-	// SplitBrain describes client writes to the old ensemble after the cutover; "" if there were none.
-	SplitBrain string
+	// SplitBrainReport describes client writes to the old ensemble after the cutover; "" if there were none.
+	SplitBrainReport string
 }
 
 // migrationFile stores a MigrationState as "key value" lines. Releases up to commit 2588b20 ignore it.
@@ -31,13 +31,13 @@ func LoadMigrationState(dataDir string, files durable.FileSystem) (f MigrationSt
 		key, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		switch key {
 		case "poll":
-			f.ElectionAddresses = append(f.ElectionAddresses, value)
+			f.OldElectionAddresses = append(f.OldElectionAddresses, value)
 		case "cut":
 			if _, err := fmt.Sscanf(value, "0x%x", (*uint64)(&f.CutoverZxid)); err != nil {
-				return f, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s has %q instead of a zxid", migrationFile.Name, value))
+				return f, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s has %q instead of a zxid", migrationFile.Name, value))
 			}
 		case "divided":
-			f.SplitBrain = value
+			f.SplitBrainReport = value
 		default:
 			return f, diskerr.NewerFormat(h.data, fmt.Sprintf("file %s has %q", migrationFile.Name, key))
 		}
@@ -48,14 +48,14 @@ func LoadMigrationState(dataDir string, files durable.FileSystem) (f MigrationSt
 // SaveMigrationState durably stores the migration state. The data directory must exist.
 func SaveMigrationState(dataDir string, files durable.FileSystem, f MigrationState) error {
 	var b strings.Builder
-	for _, address := range f.ElectionAddresses {
+	for _, address := range f.OldElectionAddresses {
 		fmt.Fprintln(&b, "poll", address)
 	}
 	if f.CutoverZxid != 0 {
 		fmt.Fprintln(&b, "cut", f.CutoverZxid)
 	}
-	if f.SplitBrain != "" {
-		fmt.Fprintln(&b, "divided", strings.ReplaceAll(f.SplitBrain, "\n", " "))
+	if f.SplitBrainReport != "" {
+		fmt.Fprintln(&b, "divided", strings.ReplaceAll(f.SplitBrainReport, "\n", " "))
 	}
 	return migrationFile.Write(DirOf(dataDir, files), b.String())
 }

@@ -6,13 +6,13 @@ import (
 	"troupe/persistence/durable"
 )
 
-// VotersFile holds the quorum rules (voters, groups and weights) that this server has used, separated by empty lines.
+// QuorumRulesFile holds the quorum rules (voters, groups and weights) that this server has used, separated by empty lines.
 // Package quorum parses them. Releases up to commit 33d0d4a ignore the file.
-var VotersFile = File{Name: "voters", what: "the quorum rules"}
+var QuorumRulesFile = File{Name: "voters", what: "the quorum rules"}
 
 // QuorumRules returns the quorum rules that SetQuorumRules has stored, or nil.
 func QuorumRules(dataDir string, files durable.FileSystem) (rules []string, err error) {
-	text, err := VotersFile.Read(DirOf(dataDir, files))
+	text, err := QuorumRulesFile.Read(DirOf(dataDir, files))
 	if text == "" || err != nil {
 		return nil, err
 	}
@@ -25,5 +25,5 @@ func QuorumRules(dataDir string, files durable.FileSystem) (rules []string, err 
 // SetQuorumRules durably stores the quorum rules. Each consists of complete, non-empty lines. The data directory must
 // exist.
 func SetQuorumRules(dataDir string, files durable.FileSystem, rules []string) error {
-	return VotersFile.Write(DirOf(dataDir, files), strings.Join(rules, "\n"))
+	return QuorumRulesFile.Write(DirOf(dataDir, files), strings.Join(rules, "\n"))
 }

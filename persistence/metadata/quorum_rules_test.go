@@ -27,7 +27,7 @@ func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 			t.Errorf("%q came back as %q, %v", rules, got, err)
 		}
 	}
-	file := filepath.Join(dir, DirName, VotersFile.Name)
+	file := filepath.Join(dir, DirName, QuorumRulesFile.Name)
 	sample, err := os.ReadFile("testdata/voters.1")
 	written, err1 := os.ReadFile(file)
 	if err != nil || err1 != nil || string(written) != string(sample) {
@@ -57,7 +57,7 @@ func TestMetadataFile_CorruptionIsNotMistakenForNewerFormat(t *testing.T) {
 			corrupt = append(corrupt, flipped)
 		}
 		for _, b := range corrupt {
-			if IsLaterVersion(b, VotersFile.head()) {
+			if IsLaterVersion(b, QuorumRulesFile.head()) {
 				t.Errorf("%q counts as a later version, want damage", b)
 			}
 		}

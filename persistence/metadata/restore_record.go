@@ -16,25 +16,25 @@ type RestoreRecord struct {
 	ReplacedDataDir string `json:"replaced,omitempty"`
 }
 
-// RestoredFile holds a RestoreRecord as JSON. Releases up to commit a337e7b8 ignore the file, and a restore by them
+// RestoreRecordFile holds a RestoreRecord as JSON. Releases up to commit a337e7b8 ignore the file, and a restore by them
 // moves it aside with the data.
-var RestoredFile = File{Name: "restored", what: "which backup was restored"}
+var RestoreRecordFile = File{Name: "restored", what: "which backup was restored"}
 
-// RestoreOf returns what SetRestore has stored, or the zero value.
-func RestoreOf(dataDir string, files durable.FileSystem) (r RestoreRecord, err error) {
+// LoadRestoreRecord returns what SaveRestoreRecord has stored, or the zero value.
+func LoadRestoreRecord(dataDir string, files durable.FileSystem) (r RestoreRecord, err error) {
 	h := DirOf(dataDir, files)
-	text, err := RestoredFile.Read(h)
+	text, err := RestoreRecordFile.Read(h)
 	if text == "" || err != nil {
 		return r, err
 	}
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return r, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s: %v", RestoredFile.Name, err))
+		return r, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s: %v", RestoreRecordFile.Name, err))
 	}
 	return r, nil
 }
 
-// SetRestore durably stores which backup was restored. The data directory must already have a snapshot.
-func SetRestore(dataDir string, files durable.FileSystem, r RestoreRecord) error {
+// SaveRestoreRecord durably stores which backup was restored. The data directory must already have a snapshot.
+func SaveRestoreRecord(dataDir string, files durable.FileSystem, r RestoreRecord) error {
 	text, err := json.Marshal(r)
-	return errors.Join(err, RestoredFile.Write(DirOf(dataDir, files), string(text)+"\n"))
+	return errors.Join(err, RestoreRecordFile.Write(DirOf(dataDir, files), string(text)+"\n"))
 }

@@ -21,7 +21,7 @@ func UnreachableAtBootstrap(dataDir string, files durable.FileSystem) (ids []wir
 	for line := range strings.Lines(text) {
 		id, err := strconv.ParseInt(strings.TrimSuffix(line, "\n"), 10, 64)
 		if err != nil {
-			return nil, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s has %q instead of a server id", unreachableFile.Name, line))
+			return nil, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s has %q instead of a server id", unreachableFile.Name, line))
 		}
 		ids = append(ids, wire.ServerID(id))
 	}

@@ -54,16 +54,16 @@ func sealChunk(b []byte, last bool) {
 // decodeChunk decodes a chunk and checks it with all its entries.
 func decodeChunk(b []byte) (decodedChunk, error) {
 	if len(b) < chunkHead || crc32.Checksum(b[4:], ldb.Castagnoli) != binary.BigEndian.Uint32(b) {
-		return decodedChunk{}, diskerr.BadBytes("a chunk of %d bytes does not match its checksum", len(b))
+		return decodedChunk{}, diskerr.Corruptf("a chunk of %d bytes does not match its checksum", len(b))
 	}
 	if b[4] < schema.ClusterVersionFirst || b[4] > schema.MaxClusterVersion || b[5] > 1 {
-		return decodedChunk{}, diskerr.BadBytes("unsupported snapshot chunk: cluster version %d, flag %d", b[4], b[5])
+		return decodedChunk{}, diskerr.Corruptf("unsupported snapshot chunk: cluster version %d, flag %d", b[4], b[5])
 	}
 	p := decodedChunk{b[4], binary.BigEndian.Uint32(b[6:]), b[5] == 1, b[chunkHead:]}
 	for rest := p.entries; len(rest) > 0; {
 		key, _, after, ok := cutEntry(rest)
 		if !ok || !stateKey(key) {
-			return decodedChunk{}, diskerr.BadBytes("invalid entry in a snapshot chunk, %d bytes before its end", len(rest))
+			return decodedChunk{}, diskerr.Corruptf("invalid entry in a snapshot chunk, %d bytes before its end", len(rest))
 		}
 		rest = after
 	}

@@ -42,7 +42,7 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 	s = mustOpenState(t, dir, ldb.Options{})
 	r := s.Receive(received, 77)
 	for _, chunk := range chunks {
-		if _, err := r.Put(chunk); err != nil {
+		if _, err := r.PutChunk(chunk); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -36,7 +36,7 @@ func TestSnapshot_CloseEndsCompactionThrottling(t *testing.T) {
 	s, urgent := (*Snapshot)(nil), false
 	s, err := Open("state", ldb.Options{Open: func(dir string) (storage.Storage, error) {
 		files, err := faultfs.New(1, nil).Open(dir)
-		return &closing{files, func() { urgent = s != nil && s.db.Disk.TableWaiters.Load() > 0 }}, err
+		return &closing{files, func() { urgent = s != nil && s.db.Disk.CompactionWaiters.Load() > 0 }}, err
 	}})
 	if err != nil {
 		t.Fatal(err)

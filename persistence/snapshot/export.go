@@ -57,7 +57,7 @@ func (e *Export) readApplied() error {
 	if err != nil {
 		return diskerr.WrapRead(e.db.Dir, err)
 	}
-	zxid, digest, err := ldb.DecodePair(v)
+	zxid, digest, err := ldb.DecodeUint64Pair(v)
 	if err != nil {
 		return diskerr.NewDamageError(e.db.Dir, err)
 	}
@@ -111,7 +111,7 @@ func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
 		key, value := it.Key(), it.Value()
 		if !stateKey(key) {
 			defer it.Release()
-			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.BadBytes("state key %x", key))
+			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("state key %x", key))
 		}
 		if len(b) > chunkHead && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
 			e.next = append(e.next[:0], key...)
@@ -134,12 +134,12 @@ func (e *Export) Close() {
 	e.release()
 }
 
-// eachBytes is the chunk size in which Each reads.
+// eachBytes is the chunk size in which ForEachEntry reads.
 const eachBytes = 256 << 10
 
-// Each passes all znodes to the first callback, ordered by path, and then all sessions to the second. It may be called
+// ForEachEntry passes all znodes to the first callback, ordered by path, and then all sessions to the second. It may be called
 // repeatedly, but not between calls of NextChunk.
-func (e *Export) Each(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
+func (e *Export) ForEachEntry(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	e.parked.release(e)
 	for e.next, e.number, e.done = []byte{prefixNode}, 0, false; !e.done; {
 		chunk, _, err := e.NextChunk(eachBytes)

@@ -85,7 +85,7 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 // LevelDB's manifest must not be rewritten during an export, because that reopens the database and would fail the
 // export.
 func TestExport_PostponesLevelDBManifestRewrite(t *testing.T) {
-	s := mustOpenState(t, "state", ldb.Options{Open: faultfs.New(1, nil).Open, ManifestBytes: 1 << 10, WriteBuffer: disktest.SmallBuffer})
+	s := mustOpenState(t, "state", ldb.Options{Open: faultfs.New(1, nil).Open, ManifestBytes: 1 << 10, WriteBuffer: disktest.SmallWriteBuffer})
 	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("value")})})
 	e, err := s.Export()
 	if err != nil {

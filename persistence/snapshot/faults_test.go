@@ -21,7 +21,7 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta} {
 		for n := 1; n < 16; n++ {
 			disk := faultfs.New(int64(n), nil)
-			o := ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer}
+			o := ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer}
 			s := mustOpenState(t, "state", o)
 			disk.FailNth(op, n, syscall.EIO)
 			at := wire.Zxid(1)
@@ -37,7 +37,7 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s %d, checkpoint %s: %v", op, n, at, err)
 			}
-			if z, _ := s.Applied(); z != at && z != at-1 {
+			if z, _ := s.ZxidAndDigest(); z != at && z != at-1 {
 				t.Errorf("%s %d: the snapshot is at %s, want %s", op, n, z, at)
 			}
 			s.Close()
@@ -47,22 +47,22 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 
 func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 	disk := faultfs.New(1, nil)
-	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
+	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer})
 	mustCommit(t, s, &Checkpoint{Zxid: 5, Digest: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("old")})})
 	disk.SetQuota(disk.UsedBytes() + 100)
 	err := s.Commit(&Checkpoint{Zxid: 6, Digest: 2, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 3*ldb.PreallocateBytes)})})
-	if !errors.Is(err, diskerr.ErrFull) || !errors.Is(s.Err(), diskerr.ErrFull) {
-		t.Fatalf("Commit = %v, then Err = %v; want ErrFull from both", err, s.Err())
+	if !errors.Is(err, diskerr.ErrDiskFull) || !errors.Is(s.Err(), diskerr.ErrDiskFull) {
+		t.Fatalf("Commit = %v, then Err = %v; want ErrDiskFull from both", err, s.Err())
 	}
 	disk.SetQuota(-1)
 	if err := s.Commit(&Checkpoint{Zxid: 7}); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Fatalf("Commit after a failed one = %v, want ErrWriteFailed", err)
 	}
-	if z, d := s.Applied(); z != 5 || d != 1 {
+	if z, d := s.ZxidAndDigest(); z != 5 || d != 1 {
 		t.Errorf("applied zxid = %s, digest = %d; want 0x5, 1", z, d)
 	}
 	s.Close()
-	s = mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
+	s = mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer})
 	if nodes, _, _ := disktest.Load(t, s); nodes["/"] != "old" {
 		t.Errorf("nodes = %q, want those of the previous checkpoint", nodes)
 	}

@@ -19,7 +19,7 @@ func FuzzChunk(f *testing.F) {
 	huge := binary.BigEndian.AppendUint32(appendChunkHead(nil, 1, 0), math.MaxUint32)
 	f.Add(append(huge, "n/a"...))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if _, err := decodeChunk(b); err != nil && !errors.Is(err, diskerr.ErrBadBytes) {
+		if _, err := decodeChunk(b); err != nil && !errors.Is(err, diskerr.ErrCorrupt) {
 			t.Fatal(err)
 		}
 		if len(b) < chunkHead {
@@ -29,7 +29,7 @@ func FuzzChunk(f *testing.F) {
 		sealChunk(b, b[5] == 1)
 		p, err := decodeChunk(b)
 		if err != nil {
-			if !errors.Is(err, diskerr.ErrBadBytes) {
+			if !errors.Is(err, diskerr.ErrCorrupt) {
 				t.Fatal(err)
 			}
 			return

@@ -16,22 +16,22 @@ type garbageCollector struct {
 	db    *ldb.DB
 	slack int64 // garbage of up to this many bytes never triggers a compaction
 
-	mu       sync.Mutex
-	live     int64         // live bytes, as counted at the last checkpoint
-	share    float64       // table bytes per live byte, as measured by the last compaction
-	last     weight        // live bytes and table bytes after the last compaction
-	running  chan struct{} // closed when the compaction in progress ends; nil: there is none
-	canceled chan struct{} // closed by CancelWaits
+	mu                    sync.Mutex
+	live                  int64         // live bytes, as counted at the last checkpoint
+	tableBytesPerLiveByte float64       // table bytes per live byte, as measured by the last compaction
+	last                  weight        // live bytes and table bytes after the last compaction
+	running               chan struct{} // closed when the compaction in progress ends; nil: there is none
+	canceled              chan struct{} // closed by CancelCompactionWaits
 }
 
 type weight struct{ live, tables int64 }
 
-// maxShare caps the measured ratio of table bytes to live bytes, so that an undercount of the live bytes cannot let the
+// maxTableBytesPerLiveByte caps the measured ratio of table bytes to live bytes, so that an undercount of the live bytes cannot let the
 // garbage grow without limit.
-const maxShare = 4
+const maxTableBytesPerLiveByte = 4
 
 func newGarbageCollector(db *ldb.DB, writeBuffer int) *garbageCollector {
-	return &garbageCollector{db: db, slack: int64(writeBuffer), live: db.TableBytes(), share: 1, last: weight{0, -int64(writeBuffer)},
+	return &garbageCollector{db: db, slack: int64(writeBuffer), live: db.TableBytes(), tableBytesPerLiveByte: 1, last: weight{0, -int64(writeBuffer)},
 		canceled: make(chan struct{})}
 }
 
@@ -54,7 +54,7 @@ func (w *garbageCollector) note(live int64) {
 	}
 	w.mu.Unlock()
 	if running != nil && excess > w.slack {
-		defer w.db.Disk.WithoutPauses()()
+		defer w.db.Disk.SuspendThrottling()()
 		select {
 		case <-running:
 		case <-w.canceled:
@@ -75,7 +75,7 @@ func (w *garbageCollector) excess() int64 {
 	if tables-w.last.tables < w.slack && w.last.live-w.live < w.slack {
 		return 0 // little has changed since the last compaction, so another would not free space
 	}
-	return tables - int64(1.5*w.share*float64(w.live)) - w.slack
+	return tables - int64(1.5*w.tableBytesPerLiveByte*float64(w.live)) - w.slack
 }
 
 // compact repeats the compaction until the garbage is within its limit. An error stops all writes to the database, so
@@ -86,7 +86,7 @@ func (w *garbageCollector) compact(done chan struct{}) {
 		err := w.db.CompactRange(ldb.AllKeys)
 		w.mu.Lock()
 		w.last = weight{w.live, w.db.TableBytes()}
-		w.share = min(float64(w.last.tables)/float64(max(w.live, w.slack)), maxShare)
+		w.tableBytesPerLiveByte = min(float64(w.last.tables)/float64(max(w.live, w.slack)), maxTableBytesPerLiveByte)
 		if again = err == nil && !w.db.IsClosed() && w.excess() > 0; !again {
 			w.running = nil
 		}

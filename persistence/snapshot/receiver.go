@@ -22,15 +22,15 @@ func (s *Snapshot) Receive(zxid wire.Zxid, digest uint64) *Receiver {
 	return &Receiver{tables: s.newBulkWriter(), zxid: zxid, digest: digest}
 }
 
-// Put accepts the next chunk, and reports whether the snapshot is complete. Only a complete snapshot is durable, and it
+// PutChunk accepts the next chunk, and reports whether the snapshot is complete. Only a complete snapshot is durable, and it
 // must be reopened before any other use.
-func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
+func (r *Receiver) PutChunk(chunk []byte) (complete bool, err error) {
 	c, err := decodeChunk(chunk)
 	if err != nil {
 		return false, err
 	}
 	if c.number != r.number || r.tables.snapshot.Closed() {
-		return false, diskerr.BadBytes("got chunk %d, expected chunk %d", c.number, r.number)
+		return false, diskerr.Corruptf("got chunk %d, expected chunk %d", c.number, r.number)
 	}
 	last, err := c.lastKey(r.after)
 	if err != nil {
@@ -54,7 +54,7 @@ func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
 func (c decodedChunk) lastKey(after []byte) ([]byte, error) {
 	for key := range chunkEntries(c.entries) {
 		if string(key) <= string(after) {
-			return nil, fmt.Errorf("chunk %d: %w", c.number, diskerr.BadBytes("key %x after %x", key, after))
+			return nil, fmt.Errorf("chunk %d: %w", c.number, diskerr.Corruptf("key %x after %x", key, after))
 		}
 		after = key
 	}

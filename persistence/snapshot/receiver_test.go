@@ -49,7 +49,7 @@ func (w countedJournal) Write(p []byte) (int, error) {
 
 func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 	const znodes = 10_000
-	for _, chunkBytes := range []int{1 << 10, 4 * disktest.SmallBuffer} {
+	for _, chunkBytes := range []int{1 << 10, 4 * disktest.SmallWriteBuffer} {
 		disk, counter := faultfs.New(1, nil), new(writeCounter)
 		o := disktest.InMemory(disk)
 		o.Open = counter.opener(disk)
@@ -57,7 +57,7 @@ func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 		journalBefore, r, size := counter.journalBytes.Load(), s.Receive(received, 77), 0
 		chunks := chunksOf(t, znodes, chunkBytes)
 		for i, chunk := range chunks {
-			if complete, err := r.Put(chunk); err != nil || complete != (i == len(chunks)-1) {
+			if complete, err := r.PutChunk(chunk); err != nil || complete != (i == len(chunks)-1) {
 				t.Fatalf("Put(chunk %d of %d) = %v, %v; want no error, and complete only at the end", i, len(chunks), complete, err)
 			}
 			size += len(chunk)
@@ -66,7 +66,7 @@ func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 			t.Errorf("chunks of %d bytes: wrote %d bytes to the journal, want 0", chunkBytes, got)
 		}
 		// The format marker and the zxid have a table each, and the last table is not full.
-		if got, want := counter.tables.Load(), int64(size/disktest.SmallBuffer+4); got > want {
+		if got, want := counter.tables.Load(), int64(size/disktest.SmallWriteBuffer+4); got > want {
 			t.Errorf("chunks of %d bytes: wrote %d tables, want at most %d", chunkBytes, got, want)
 		}
 		if err := s.Close(); err != nil {
@@ -74,7 +74,7 @@ func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 		}
 		s = mustOpenState(t, "to", disktest.InMemory(disk))
 		nodes, sessions, _ := disktest.Load(t, s)
-		if zxid, digest := s.Applied(); len(nodes) != znodes || len(sessions) != 1 || zxid != received || digest != 77 {
+		if zxid, digest := s.ZxidAndDigest(); len(nodes) != znodes || len(sessions) != 1 || zxid != received || digest != 77 {
 			t.Errorf("chunks of %d bytes: got %d znodes, %d sessions, zxid %v and digest %d; want %d, 1, %v and 77",
 				chunkBytes, len(nodes), len(sessions), zxid, digest, znodes, received)
 		}
@@ -109,7 +109,7 @@ func TestFill_DoesNotRewriteItsTables(t *testing.T) {
 	}
 	s = mustOpenState(t, "to", disktest.InMemory(disk))
 	nodes, sessions, _ := disktest.Load(t, s)
-	if zxid, digest := s.Applied(); len(nodes) != len(list) || len(sessions) != 1 || zxid != received || digest != 77 || s.ClusterVersion() != 2 {
+	if zxid, digest := s.ZxidAndDigest(); len(nodes) != len(list) || len(sessions) != 1 || zxid != received || digest != 77 || s.ClusterVersion() != 2 {
 		t.Errorf("got %d znodes, %d sessions, zxid %v, digest %d and cluster version %d; want %d, 1, %v, 77 and 2",
 			len(nodes), len(sessions), zxid, digest, s.ClusterVersion(), len(list), received)
 	}

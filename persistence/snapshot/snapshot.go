@@ -74,7 +74,7 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 	v, err := db.Get(keyApplied)
 	if err == nil {
 		var zxid uint64
-		if zxid, s.digest, err = ldb.DecodePair(v); err != nil {
+		if zxid, s.digest, err = ldb.DecodeUint64Pair(v); err != nil {
 			err = diskerr.NewDamageError(dir, err)
 		}
 		s.zxid = wire.Zxid(zxid)
@@ -90,8 +90,8 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 	return s, nil
 }
 
-// Applied returns the snapshot's zxid, and the tree's digest at that zxid.
-func (s *Snapshot) Applied() (zxid wire.Zxid, digest uint64) { return s.zxid, s.digest }
+// ZxidAndDigest returns the snapshot's zxid, and the tree's digest at that zxid.
+func (s *Snapshot) ZxidAndDigest() (zxid wire.Zxid, digest uint64) { return s.zxid, s.digest }
 
 // ClusterVersion returns the cluster version as of the snapshot's zxid.
 func (s *Snapshot) ClusterVersion() uint8 { return s.clusterVersion }
@@ -115,11 +115,11 @@ func (s *Snapshot) readClusterVersion() (uint8, error) {
 // children. It then passes all sessions to the second. The callbacks must not retain the values. If one returns an
 // error, Load stops and returns it.
 func (s *Snapshot) Load(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
-	return s.LoadBytes(func(path, value []byte) error { return node(string(path), value) }, session)
+	return s.LoadZeroCopy(func(path, value []byte) error { return node(string(path), value) }, session)
 }
 
-// LoadBytes is like Load, but passes each path as a byte slice, which the callback must not retain.
-func (s *Snapshot) LoadBytes(node func(path, value []byte) error, session func(id int64, value []byte) error) error {
+// LoadZeroCopy is like Load, but passes each path as a byte slice, which the callback must not retain.
+func (s *Snapshot) LoadZeroCopy(node func(path, value []byte) error, session func(id int64, value []byte) error) error {
 	if err := s.db.BeginOp(); err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (s *Snapshot) each(fn func(key, value []byte) error) error {
 		return diskerr.WrapRead(s.db.Dir, err)
 	}
 	defer release()
-	m, err := ldb.NewMerge(s.db, levels)
+	m, err := ldb.NewTableMerge(s.db, levels)
 	defer m.Release()
 	var key []byte
 	for n := 0; err == nil; n++ {
@@ -208,7 +208,7 @@ const transactionPart = 64 << 10
 // store writes entries as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
 // write to an active snapshot must be a transaction: see the crash rules in doc.go.
 func (s *Snapshot) store(entries iter.Seq2[[]byte, []byte]) error {
-	defer s.db.Disk.WithoutPauses()()
+	defer s.db.Disk.SuspendThrottling()()
 	tr, err := s.db.Begin()
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 		if c.ClusterVersion > max(s.clusterVersion, schema.ClusterVersionFirst) && !(yield(keyClusterVersion, []byte{c.ClusterVersion}) && yield(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindSnapshot, format))) {
 			return
 		}
-		yield(keyApplied, ldb.EncodePair(uint64(c.Zxid), c.Digest))
+		yield(keyApplied, ldb.EncodeUint64Pair(uint64(c.Zxid), c.Digest))
 	}
 }
 
@@ -275,15 +275,15 @@ func (s *Snapshot) Size() int64 { return s.db.Disk.Size() }
 // failure before Commit does.
 func (s *Snapshot) Err() error { return s.db.WriteFailure() }
 
-// CancelWaits unblocks a Commit that waits for a compaction, now and later. Call it once before Close, which aborts the
+// CancelCompactionWaits unblocks a Commit that waits for a compaction, now and later. Call it once before Close, which aborts the
 // compaction.
-func (s *Snapshot) CancelWaits() { close(s.garbage.canceled) }
+func (s *Snapshot) CancelCompactionWaits() { close(s.garbage.canceled) }
 
 // Close closes the snapshot. A Load in progress ends with ErrClosed; Close waits for that.
 func (s *Snapshot) Close() error {
-	if err := s.db.Drain(); err != nil {
+	if err := s.db.WaitForPendingOps(); err != nil {
 		return err
 	}
 	s.parked.releaseAll()
-	return s.db.Release()
+	return s.db.CloseAndUnlock()
 }

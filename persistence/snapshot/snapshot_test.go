@@ -36,7 +36,7 @@ func mustOpenState(t *testing.T, dir string, o ldb.Options) *Snapshot {
 // checkpoint. LevelDB would lose the last one if it replaced the manifest by itself.
 func TestSnapshot_ManifestReplacementLosesNoCheckpoint(t *testing.T) {
 	t.Parallel()
-	o := ldb.Options{Open: faultfs.New(1, nil).Open, ManifestBytes: 4 << 10, WriteBuffer: disktest.SmallBuffer}
+	o := ldb.Options{Open: faultfs.New(1, nil).Open, ManifestBytes: 4 << 10, WriteBuffer: disktest.SmallWriteBuffer}
 	s := mustOpenState(t, "state", o)
 	want := make(map[string]string)
 	for z := wire.Zxid(1); z < 300; z++ {
@@ -69,7 +69,7 @@ func mustCommit(t *testing.T, s *Snapshot, c *Checkpoint) {
 func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		s := mustOpenState(t, dir, o)
-		if z, d := s.Applied(); z != 0 || d != 0 {
+		if z, d := s.ZxidAndDigest(); z != 0 || d != 0 {
 			t.Fatalf("new snapshot: zxid = %s, digest = %x; want 0, 0", z, d)
 		}
 		mustCommit(t, s, &Checkpoint{
@@ -93,7 +93,7 @@ func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 			if want := map[int64]string{-1: "minus", 1 << 60: "plus", 6: ""}; !maps.Equal(sessions, want) {
 				t.Errorf("sessions = %v, want those of the checkpoints", sessions)
 			}
-			if z, d := s.Applied(); z != wire.MakeZxid(1, 9) || d != 42 {
+			if z, d := s.ZxidAndDigest(); z != wire.MakeZxid(1, 9) || d != 42 {
 				t.Errorf("applied zxid = %s, digest = %x; want 0x100000009, 2a", z, d)
 			}
 			s.Close()
@@ -167,7 +167,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: writeBuffer / 4}
 	many := 5000
-	if disktest.RaceDetector || !servertest.LongEnabled() { // use fewer znodes under the race detector and in short test runs
+	if disktest.RaceDetector || !servertest.LongTestsEnabled() { // use fewer znodes under the race detector and in short test runs
 		many /= 5
 		o.WriteBuffer /= 4
 	}
@@ -212,7 +212,7 @@ func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})
 	defer s.Close()
-	s.garbage.running, s.garbage.share = make(chan struct{}), -1 // simulate an endless compaction and much garbage
+	s.garbage.running, s.garbage.tableBytesPerLiveByte = make(chan struct{}), -1 // simulate an endless compaction and much garbage
 	defer func() { s.garbage.running = nil }()
 	done := make(chan error)
 	go func() { done <- s.Commit(&Checkpoint{Zxid: 1, LiveBytes: 1 << 30}) }()
@@ -221,14 +221,14 @@ func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {
 		t.Fatalf("Commit did not wait for the compaction: %v", err)
 	case <-time.After(20 * time.Millisecond):
 	}
-	s.CancelWaits()
+	s.CancelCompactionWaits()
 	select {
 	case err := <-done:
 		if err != nil {
 			t.Error(err)
 		}
 	case <-time.After(20 * time.Second):
-		t.Fatal("Commit still waits after CancelWaits")
+		t.Fatal("Commit still waits after CancelCompactionWaits")
 	}
 }
 

@@ -17,22 +17,24 @@ import (
 // CommittedLog is a read-only view of a log up to a zxid that is known to be committed. It can be read while the log is
 // written.
 type CommittedLog struct {
-	log  *Log
-	Upto wire.Zxid
-	// Digest is the data digest of the tree at Upto; 0 if it is not known.
+	log      *Log
+	LastZxid wire.Zxid
+	// Digest is the data digest of the tree at LastZxid; 0 if it is not known.
 	Digest uint64
 }
 
 // CommittedLog returns a read-only view of the log that ends at the given committed zxid.
-func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog { return &CommittedLog{log: l, Upto: upto} }
+func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog {
+	return &CommittedLog{log: l, LastZxid: upto}
+}
 
-// Read is like Log.Read, but returns no record after c.Upto.
+// Read is like Log.Read, but returns no record after c.LastZxid.
 func (c *CommittedLog) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
-	if from > c.Upto {
+	if from > c.LastZxid {
 		return nil, nil
 	}
 	entries, err := c.log.Read(from, maxBytes)
-	for len(entries) > 0 && entries[len(entries)-1].Zxid > c.Upto {
+	for len(entries) > 0 && entries[len(entries)-1].Zxid > c.LastZxid {
 		entries = entries[:len(entries)-1]
 	}
 	return entries, err

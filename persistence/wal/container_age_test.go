@@ -15,7 +15,7 @@ func TestLog_ContainerZnodeAgeSurvivesRestart(t *testing.T) {
 		for _, c := range []struct{ now, want int64 }{{5000, 5000}, {9000, 5000}, {5000, 5000}, {4000, 4000}, {9000, 4000}} {
 			l, _ := mustOpenLog(t, dir, o)
 			for range 2 {
-				if since, err := l.ContainerAgeBase(c.now); err != nil || since != c.want {
+				if since, err := l.ContainerReapBaseTime(c.now); err != nil || since != c.want {
 					t.Errorf("at %d: %d, %v, want %d", c.now, since, err, c.want)
 				}
 			}

@@ -31,12 +31,12 @@ func decodeImportState(v []byte) (importState, error) {
 	case len(v) == 1 && importState(v[0]) <= ImportUnverified:
 		return importState(v[0]), nil
 	}
-	return notImported, diskerr.BadBytes("invalid value %x, expected 01 or 02", v)
+	return notImported, diskerr.Corruptf("invalid value %x, expected 01 or 02", v)
 }
 
-// Imported reports whether the log continues imported data, and no leader has synchronized the server since. The second
+// ImportStatus reports whether the log continues imported data, and no leader has synchronized the server since. The second
 // result reports whether another member may have a different tree at the same zxid.
-func (l *Log) Imported() (adopted, unverified bool) {
+func (l *Log) ImportStatus() (adopted, unverified bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.importState != notImported, l.importState == ImportUnverified
@@ -49,7 +49,7 @@ type InitialState struct {
 	ClusterID                   string
 	Integrity                   Integrity
 	ImportState                 importState
-	History                     peermsg.History
+	History                     peermsg.EpochHistory
 }
 
 // Create creates an empty log in dir.

@@ -65,7 +65,7 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		edit func(b []byte) []byte
-		tail ldb.Tail
+		tail ldb.TailState
 		lost int
 	}{
 		{"untouched", disktest.TruncateBy(0), ldb.TailClean, 0},
@@ -106,12 +106,12 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 // crash leaves, must be distinguished from the damage of a failing disk.
 func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 	whole := makeJournal(t, 10, 3000, 40000)
-	third := len(whole) - 40000 - 2*ldb.FragmentHeader // offset of the last record, which spans two blocks
+	third := len(whole) - 40000 - 2*ldb.FragmentHeaderSize // offset of the last record, which spans two blocks
 	for _, c := range []struct {
 		name    string
 		edit    func(b []byte)
 		records int
-		tail    ldb.Tail
+		tail    ldb.TailState
 	}{
 		{"nothing lost", func([]byte) {}, 3, ldb.TailClean},
 		{"the last record as zeros", func(b []byte) { clear(b[third:]) }, 2, ldb.TailClean}, // looks as if the record was never written
@@ -124,7 +124,7 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 			b := slices.Clone(whole)
 			c.edit(b)
 			got, e, err := walkAll(append(b, make([]byte, 2*ldb.PreallocateBytes)...))
-			if err != nil || len(got) != c.records || e.Tail != c.tail || (e.DroppedBytes == 0) != (c.tail == ldb.TailClean) {
+			if err != nil || len(got) != c.records || e.TailState != c.tail || (e.DroppedBytes == 0) != (c.tail == ldb.TailClean) {
 				t.Errorf("got %d records, %+v, %v; want %d records and tail %v", len(got), e, err, c.records, c.tail)
 			}
 			if want := []int{third, len(whole)}[c.records-2]; c.tail == ldb.TailClean && e.Size != int64(want) {
@@ -161,7 +161,7 @@ func TestDamage_ClientDataResemblingJournalIsNotCorruption(t *testing.T) {
 
 // recordBytes is the journal space that each of makeLog's appends takes: fragment header, batch header, operation type,
 // key and value.
-const recordBytes = ldb.FragmentHeader + ldb.BatchHeader + (1 + 1 + recordKeyLen) + (2 + recordHeader + 200)
+const recordBytes = ldb.FragmentHeaderSize + ldb.BatchHeaderSize + (1 + 1 + recordKeyLen) + (2 + recordHeader + 200)
 
 // TestDamage_CorruptLogIsRefusedAndLeftUnchanged checks that a log with damaged acknowledged records is refused, and
 // that its files stay as they are.
@@ -276,21 +276,21 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 // log must detect that, because each record names its predecessor.
 func TestDamage_MissingRecordIsDetected(t *testing.T) {
 	for name, f := range map[string]func(l *Log) error{
-		"a record lost":  func(l *Log) error { return l.db.LevelDB.Delete(recordKey(500), l.db.Write) },
-		"the first lost": func(l *Log) error { return l.db.LevelDB.Delete(recordKey(1), l.db.Write) },
+		"a record lost":  func(l *Log) error { return l.db.LevelDB.Delete(recordKey(500), l.db.WriteOptions) },
+		"the first lost": func(l *Log) error { return l.db.LevelDB.Delete(recordKey(1), l.db.WriteOptions) },
 		"a record exchanged": func(l *Log) error {
-			return l.db.LevelDB.Put(recordKey(500), []byte("what is this, a record"), l.db.Write)
+			return l.db.LevelDB.Put(recordKey(500), []byte("what is this, a record"), l.db.WriteOptions)
 		},
 		"one moved": func(l *Log) error {
 			v, err := l.db.Get(recordKey(500))
-			return errors.Join(err, l.db.LevelDB.Put(recordKey(501), v, l.db.Write))
+			return errors.Join(err, l.db.LevelDB.Put(recordKey(501), v, l.db.WriteOptions))
 		},
-		"a foreign key": func(l *Log) error { return l.db.LevelDB.Put([]byte("lx"), nil, l.db.Write) },
-		"a bad low":     func(l *Log) error { return l.db.LevelDB.Put(keyLow, []byte("low"), l.db.Write) },
-		"a bad epoch":   func(l *Log) error { return l.db.LevelDB.Put(keyAccepted, []byte("epoch"), l.db.Write) },
-		"no format":     func(l *Log) error { return l.db.LevelDB.Delete(ldb.KeyFormat, l.db.Write) },
+		"a foreign key": func(l *Log) error { return l.db.LevelDB.Put([]byte("lx"), nil, l.db.WriteOptions) },
+		"a bad low":     func(l *Log) error { return l.db.LevelDB.Put(keyLow, []byte("low"), l.db.WriteOptions) },
+		"a bad epoch":   func(l *Log) error { return l.db.LevelDB.Put(keyAccepted, []byte("epoch"), l.db.WriteOptions) },
+		"no format":     func(l *Log) error { return l.db.LevelDB.Delete(ldb.KeyFormat, l.db.WriteOptions) },
 		"a state's format": func(l *Log) error {
-			return l.db.LevelDB.Put(ldb.KeyFormat, []byte{ldb.KindSnapshot, 0, 0, 0, 1}, l.db.Write)
+			return l.db.LevelDB.Put(ldb.KeyFormat, []byte{ldb.KindSnapshot, 0, 0, 0, 1}, l.db.WriteOptions)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -315,13 +315,13 @@ func TestDamage_MissingRecordIsDetected(t *testing.T) {
 func TestDamage_NewerFormatIsRefused(t *testing.T) {
 	dir, _ := makeLog(t)
 	l, _ := mustOpenLog(t, dir, disktest.NoSyncOptions())
-	if err := l.db.LevelDB.Put(ldb.KeyFormat, []byte{ldb.KindLog, 0, 0, 0, ldb.Format + 1}, l.db.Write); err != nil {
+	if err := l.db.LevelDB.Put(ldb.KeyFormat, []byte{ldb.KindLog, 0, 0, 0, ldb.LatestFormat + 1}, l.db.WriteOptions); err != nil {
 		t.Fatal(err)
 	}
 	l.Close()
 	_, _, err := Open(dir, disktest.NoSyncOptions())
-	if !errors.Is(err, diskerr.ErrNewerFormat) || !strings.Contains(err.Error(), fmt.Sprint("format ", ldb.Format+1)) {
-		t.Errorf("error = %v, want ErrNewerFormat that names format %d", err, ldb.Format+1)
+	if !errors.Is(err, diskerr.ErrNewerFormat) || !strings.Contains(err.Error(), fmt.Sprint("format ", ldb.LatestFormat+1)) {
+		t.Errorf("error = %v, want ErrNewerFormat that names format %d", err, ldb.LatestFormat+1)
 	}
 }
 

@@ -84,7 +84,7 @@
 //     checked when it is read. A crash cannot have cut a full segment, so it is damaged
 //     if it has a bad tail, or does not end where the next segment begins.
 //
-// A log that has lost its last synced writes looks valid. OpenWatermarked detects the loss by the high watermark
+// A log that has lost its last synced writes looks valid. OpenWithWatermark detects the loss by the high watermark
 // (watermark.go), and CheckSnapshotZxid if the snapshot is ahead of the log: both return ErrDamaged. Otherwise only
 // the other members can detect it. So a log that had TailCorrupt, or was created empty, does not count as intact until
 // its server has entered an epoch.

@@ -37,13 +37,13 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 	for _, op := range []faultfs.Op{faultfs.Write, faultfs.Sync} {
 		t.Run(op.String(), func(t *testing.T) {
 			disk := faultfs.New(1, nil)
-			l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
+			l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer})
 			all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 30, 100)
 			disktest.MustAppend(t, l, all[:10], 0)
 			disk.FailNth(op, 1, syscall.EIO)
 			err := l.Append(all[10:20], 0)
-			if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, syscall.EIO) || errors.Is(err, diskerr.ErrFull) {
-				t.Fatalf("Append error = %v, want ErrWriteFailed wrapping EIO, and not ErrFull", err)
+			if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, syscall.EIO) || errors.Is(err, diskerr.ErrDiskFull) {
+				t.Fatalf("Append error = %v, want ErrWriteFailed wrapping EIO, and not ErrDiskFull", err)
 			}
 			for name, f := range map[string]func() error{
 				"append":    func() error { return l.Append(all[20:], 0) },
@@ -68,7 +68,7 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 			l = reopened(t, disk, all[:20], 10)
 			kept := int(l.RecordCount())
 			l.Close()
-			left, err := disk.PowerLoss()
+			left, err := disk.AfterPowerLoss()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -113,11 +113,11 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 			t.Fatalf("seed %d: the failure was not reported: %v", seed, err)
 		}
 		l.Close()
-		left, err := disk.PowerLoss()
+		left, err := disk.AfterPowerLoss()
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer})
+		l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallWriteBuffer})
 		if a, _ := l.Epochs(); a < epoch || a > epoch+1 {
 			t.Errorf("seed %d: accepted epoch = %d, want the acknowledged %d or the next", seed, a, epoch)
 		}
@@ -137,7 +137,7 @@ func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 	t.Parallel()
 	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 200, 200)
 	anyOperation(t, ldb.Options{WriteBuffer: 4 << 10}, all, func(disk *faultfs.Disk, acked int) {
-		left, err := disk.PowerLoss()
+		left, err := disk.AfterPowerLoss()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,13 +151,13 @@ func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 	disktest.SkipUnderRace(t)
 	t.Parallel()
 	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 200)
-	anyOperation(t, ldb.Options{WriteBuffer: disktest.SmallBuffer, SegmentBytes: 2 << 10}, all, func(disk *faultfs.Disk, acked int) {
+	anyOperation(t, ldb.Options{WriteBuffer: disktest.SmallWriteBuffer, SegmentBytes: 2 << 10}, all, func(disk *faultfs.Disk, acked int) {
 		disk.ClearFaults()
 		l := reopened(t, disk, all[:min(acked+5, len(all))], acked)
 		rest := all[l.RecordCount():]
 		disktest.MustAppend(t, l, rest, 0)
 		l.Close()
-		left, err := disk.PowerLoss()
+		left, err := disk.AfterPowerLoss()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -212,14 +212,14 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 		err = l.Append(all[acked:acked+1], 0)
 	}
 	acked--
-	if !errors.Is(err, diskerr.ErrFull) || !errors.Is(err, diskerr.ErrWriteFailed) || !strings.Contains(err.Error(), "free some") {
-		t.Fatalf("Append on a full disk = %v, want ErrFull and ErrWriteFailed with the advice to free space", err)
+	if !errors.Is(err, diskerr.ErrDiskFull) || !errors.Is(err, diskerr.ErrWriteFailed) || !strings.Contains(err.Error(), "free some") {
+		t.Fatalf("Append on a full disk = %v, want ErrDiskFull and ErrWriteFailed with the advice to free space", err)
 	}
 	l.Close()
 	// Opening also writes to the disk. On a full disk it must fail without losing records.
 	disk.SetQuota(disk.UsedBytes())
-	if _, _, err := Open("log", o); !errors.Is(err, diskerr.ErrFull) || !strings.Contains(err.Error(), "free some") {
-		t.Fatalf("Open on a full disk = %v, want ErrFull with the advice to free space", err)
+	if _, _, err := Open("log", o); !errors.Is(err, diskerr.ErrDiskFull) || !strings.Contains(err.Error(), "free some") {
+		t.Fatalf("Open on a full disk = %v, want ErrDiskFull with the advice to free space", err)
 	}
 	disk.SetQuota(-1)
 	l = reopened(t, disk, all[:acked+1], acked)

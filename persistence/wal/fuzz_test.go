@@ -21,8 +21,8 @@ func FuzzRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		r, err := decodeRecord(key, value)
 		if err != nil {
-			if !errors.Is(err, diskerr.ErrBadBytes) {
-				t.Fatalf("error = %v, want ErrBadBytes", err)
+			if !errors.Is(err, diskerr.ErrCorrupt) {
+				t.Fatalf("error = %v, want ErrCorrupt", err)
 			}
 			return
 		}
@@ -59,7 +59,7 @@ func FuzzMeta(f *testing.F) {
 // walkAll returns the complete records of a journal, and how the journal ends.
 func walkAll(b []byte) (records [][]byte, e ldb.JournalTail, err error) {
 	var open []byte
-	e, err = ldb.WalkJournal(bytes.NewReader(b), func(c ldb.Fragment) error {
+	e, err = ldb.WalkJournal(bytes.NewReader(b), func(c ldb.JournalFragment) error {
 		if open = append(open, c.Payload...); c.IsLast() {
 			records = append(records, open)
 			open = nil
@@ -103,7 +103,7 @@ func FuzzEpochs(f *testing.F) {
 	f.Fuzz(func(t *testing.T, v []byte) {
 		from, to, ended, err := decodeEpochs(v)
 		switch {
-		case err != nil && !errors.Is(err, diskerr.ErrBadBytes):
+		case err != nil && !errors.Is(err, diskerr.ErrCorrupt):
 			t.Fatal(err)
 		case err == nil && (len(v) != 8*(2+len(ended)) || !bytes.HasPrefix(v, append(encodeZxid(from), encodeZxid(to)...))):
 			t.Fatalf("%x decodes as %v, %v, %v, which does not match those bytes", v, from, to, ended)
@@ -119,7 +119,7 @@ func FuzzSegments(f *testing.F) {
 	f.Fuzz(func(t *testing.T, v []byte) {
 		s, err := decodeSegments(v, nil)
 		if err != nil {
-			if !errors.Is(err, diskerr.ErrBadBytes) {
+			if !errors.Is(err, diskerr.ErrCorrupt) {
 				t.Fatal(err)
 			}
 			return

@@ -39,15 +39,15 @@ func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record
 	if err != nil {
 		return false, err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.SharedFailure, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	if j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
 		return false, err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
-	if !j.disk.HasOnly(b) {
+	if !j.disk.HasOnlyFiles(b) {
 		return false, nil
 	}
-	end, err := ldb.Inspect(j.disk)
-	if err != nil || end.Tail != ldb.TailClean {
+	end, err := ldb.InspectJournals(j.disk)
+	if err != nil || end.TailState != ldb.TailClean {
 		return false, nil // the caller falls back to LevelDB, whose opening reports the problem
 	}
 	err = j.readAll(end.Size, visit)
@@ -129,7 +129,7 @@ func (j *journalWriter) rewriteLast() error {
 	if err = errors.Join(err, r.Close()); err == nil {
 		_, err = j.file.Writer.(*ldb.PreallocatedWriter).WriteAt(last, j.final)
 	}
-	if err = j.disk.Fail(err); err != nil {
+	if err = j.disk.StopWrites(err); err != nil {
 		return err
 	}
 	return j.file.Sync()
@@ -141,7 +141,7 @@ func (j *journalWriter) continueAt(size int64) error {
 	if used := size % ldb.BlockSize; used > 0 {
 		w, err := j.into.Next()
 		if err == nil {
-			_, err = w.Write(make([]byte, used-ldb.FragmentHeader))
+			_, err = w.Write(make([]byte, used-ldb.FragmentHeaderSize))
 		}
 		if err = errors.Join(err, j.into.Flush()); err != nil {
 			return err

@@ -34,7 +34,7 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 		if i%3 == 0 {
 			l.Close()
 		} else {
-			killed, err := disk.Kill()
+			killed, err := disk.KillProcess()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,7 +52,7 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 			t.Fatalf("start %d: got %d records, want the %d appended ones", i, len(got), len(all)-from)
 		}
 	}
-	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 6 {
+	if ends, err := l.LastZxidPerEpoch(0); err != nil || len(ends) != 6 {
 		t.Errorf("epoch ends = %v, %v; want 6", ends, err)
 	}
 	newest := l.segments.newest()
@@ -90,7 +90,7 @@ func TestJournalWriter_RewritesLastBatchOnResume(t *testing.T) {
 	if err := l.Append(disktest.RandomEntries(rnd, 111, 5, 1000), 0); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Fatal(err)
 	}
-	killed, err := disk.Kill()
+	killed, err := disk.KillProcess()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func TestJournalWriter_RewritesLastBatchOnResume(t *testing.T) {
 		t.Fatalf("last %s: the batch whose sync failed cannot be read", last)
 	}
 	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, last+1, 1, 10), 0)
-	left, err := killed.PowerLoss()
+	left, err := killed.AfterPowerLoss()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestJournalWriter_ResumesAfterFailedSync(t *testing.T) {
 // that the fault simulation exposes this bug.
 func TestKnown_ZOOKEEPER4882(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
-	disk.IgnoreRewrites()
+	disk.DropIdenticalWrites()
 	want, last, err := afterFailedSync(t, disk, o, l, rnd)
 	if err == nil && last == want {
 		t.Error("the injected bug lost no record, want a loss")
@@ -149,7 +149,7 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 	want = l.LastZxid() + 2
 	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, want-1, 1, 10), 0)
 	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, want, 1, 10), 0)
-	left, err := disk.PowerLoss()
+	left, err := disk.AfterPowerLoss()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 func TestJournalWriter_RefusesNewerFormat(t *testing.T) {
 	l, o, _ := withJournalWriter(t)
 	b := new(leveldb.Batch)
-	b.Put(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindLog, ldb.Format+1))
+	b.Put(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindLog, ldb.LatestFormat+1))
 	if err := l.segments.newest().journal.write(b); err != nil {
 		t.Fatal(err)
 	}
@@ -175,14 +175,14 @@ func TestJournalWriter_RefusesNewerFormat(t *testing.T) {
 }
 
 // TestJournalWriter_RemembersDroppedCorruptTailAfterCrash simulates a start that dropped a corrupt tail, and crashed before
-// it recorded that in the log's metadata. The next start finds only ldb.SuspectMarker, and must mark the log as not
+// it recorded that in the log's metadata. The next start finds only ldb.DataLossMarker, and must mark the log as not
 // intact.
 func TestJournalWriter_RemembersDroppedCorruptTailAfterCrash(t *testing.T) {
 	l, o, _ := withJournalWriter(t)
 	if err := l.EnterEpoch(9, "x"); err != nil {
 		t.Fatal(err)
 	}
-	w, err := l.segments.newest().journal.disk.Create(ldb.SuspectMarker)
+	w, err := l.segments.newest().journal.disk.Create(ldb.DataLossMarker)
 	if err = errors.Join(err, w.Close(), l.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,7 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 	if err != nil {
 		return err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.SharedFailure, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	if j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
 		return err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
@@ -153,12 +153,12 @@ func (j *journalWriter) remove(b *leveldb.Batch, z wire.Zxid) error {
 // write appends a batch as LevelDB does: the sequence number of its first operation, the number of
 // operations, and the operations.
 func (j *journalWriter) write(b *leveldb.Batch) error {
-	var header [ldb.BatchHeader]byte
+	var header [ldb.BatchHeaderSize]byte
 	binary.LittleEndian.PutUint64(header[:], j.seq)
 	binary.LittleEndian.PutUint32(header[8:], uint32(b.Len()))
 	j.seq += uint64(b.Len())
-	size := ldb.BatchHeader + len(b.Dump())
-	j.out.Grow(size + (size/ldb.BlockSize+2)*ldb.FragmentHeader)
+	size := ldb.BatchHeaderSize + len(b.Dump())
+	j.out.Grow(size + (size/ldb.BlockSize+2)*ldb.FragmentHeaderSize)
 	w, err := j.into.Next()
 	for _, piece := range [][]byte{header[:], b.Dump()} {
 		if err == nil {
@@ -177,7 +177,7 @@ func (j *journalWriter) write(b *leveldb.Batch) error {
 	if j.out.Reset(); j.out.Cap() > ldb.MaxReusedBatchBytes {
 		j.out = bytes.Buffer{}
 	}
-	return j.disk.Fail(err)
+	return j.disk.StopWrites(err)
 }
 
 // close closes the file. Cursors that were opened before stay usable.
@@ -206,7 +206,7 @@ func (j *journalWriter) read(r *util.Range) (*journalCursor, error) {
 		return nil, diskerr.WrapRead(j.dir, err)
 	}
 	p := &journalCursor{file: file, within: r, removed: j.removed}
-	p.in.R, p.in.Start = io.NewSectionReader(file, from, j.durable-from), from
+	p.in.R, p.in.BlockOffset = io.NewSectionReader(file, from, j.durable-from), from
 	return p, nil
 }
 
@@ -252,14 +252,14 @@ func (p *journalCursor) read() bool {
 			continue // skip a continuation fragment of a batch that began in the previous block
 		}
 		if !begun {
-			begun, p.at = true, p.in.Offset()-int64(ldb.FragmentHeader+len(c.Payload))
+			begun, p.at = true, p.in.Offset()-int64(ldb.FragmentHeaderSize+len(c.Payload))
 		}
 		if p.bytes = append(p.bytes, c.Payload...); c.IsLast() {
 			break
 		}
 	}
-	if len(p.bytes) < ldb.BatchHeader {
-		p.err = diskerr.ErrBadBytes
+	if len(p.bytes) < ldb.BatchHeaderSize {
+		p.err = diskerr.ErrCorrupt
 		return false
 	}
 	p.limit = p.within.Limit
@@ -269,7 +269,7 @@ func (p *journalCursor) read() bool {
 			p.limit = c.limit
 		}
 	}
-	if p.err = p.batch.Load(p.bytes[ldb.BatchHeader:]); p.err == nil {
+	if p.err = p.batch.Load(p.bytes[ldb.BatchHeaderSize:]); p.err == nil {
 		p.err = p.batch.Replay(p)
 	}
 	p.next = seq + uint64(p.batch.Len())

@@ -68,7 +68,7 @@ func TestJournalWriter_OpenSegmentCanBeReadFromAnyZxid(t *testing.T) {
 			want = append(want, all[i-1].Zxid)
 		}
 	}
-	if ends, err := l.EpochEnds(0); err != nil || !slices.Equal(ends, want) {
+	if ends, err := l.LastZxidPerEpoch(0); err != nil || !slices.Equal(ends, want) {
 		t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)
 	}
 }
@@ -91,8 +91,8 @@ func TestJournalWriter_HandlesBatchStartingAtBlockBoundary(t *testing.T) {
 	before := left()
 	add(100)
 	beside := before - left() - 100 // the overhead of one record in the journal
-	add(left() - beside - ldb.FragmentHeader)
-	if left() != ldb.FragmentHeader {
+	add(left() - beside - ldb.FragmentHeaderSize)
+	if left() != ldb.FragmentHeaderSize {
 		t.Fatalf("%d bytes are left in the block, want exactly a fragment header", left())
 	}
 	add(300)
@@ -143,7 +143,7 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 		for k := len(all) - 1; k >= 0; k-- {
 			want = addEnd(want, all[k].Zxid)
 		}
-		if ends, err := l.EpochEnds(0); err != nil || !slices.Equal(ends, want) {
+		if ends, err := l.LastZxidPerEpoch(0); err != nil || !slices.Equal(ends, want) {
 			t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)
 		}
 	}
@@ -267,7 +267,7 @@ func TestJournalWriter_ReadFailsOnCrashedDisk(t *testing.T) {
 	for z := wire.Zxid(1); l.segments.newest().journal == nil; z++ {
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: z, Data: make([]byte, 1000)}}, 0)
 	}
-	disk.CrashAt(1)
+	disk.CrashAtNthOp(1)
 	if err := l.Append([]schema.Entry{{Zxid: 1000}}, 0); err == nil {
 		t.Fatal("Append after the crash succeeded, want an error")
 	}

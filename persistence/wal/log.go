@@ -40,7 +40,7 @@ type Log struct {
 	batch *leveldb.Batch
 	key   []byte
 	value []byte
-	mark  *Watermarker // maintains the file that records how far the log is synced; may be nil
+	mark  *WatermarkTracker // maintains the file that records how far the log is synced; may be nil
 
 	copiedUpTo wire.Zxid // the original log's last zxid, if these files are an incomplete copy of a running server's
 
@@ -53,7 +53,7 @@ type Log struct {
 	idle              idleSegments
 	accepted, current wire.Epoch
 	ensemble          string
-	history           peermsg.History
+	history           peermsg.EpochHistory
 	integrity         Integrity
 	importState       importState
 }
@@ -71,16 +71,16 @@ type extent struct {
 
 // Recovery describes what opening a log found, for the server's startup message.
 type Recovery struct {
-	Created       bool      // no log existed, so an empty one was created
-	Records       uint64    // records in the log
-	LastZxid      wire.Zxid // 0 when empty
-	CommittedZxid wire.Zxid // last zxid known committed
-	Bytes         int64     // size on disk
-	Tail          ldb.Tail  // whether the last write was complete, torn or corrupt
-	DroppedBytes  int64     // bytes of a torn or corrupt tail that were dropped
-	// CopiedUpTo is the last zxid of the original log, if the files were copied from a running server and lack some of
+	Created       bool          // no log existed, so an empty one was created
+	Records       uint64        // records in the log
+	LastZxid      wire.Zxid     // 0 when empty
+	CommittedZxid wire.Zxid     // last zxid known committed
+	Bytes         int64         // size on disk
+	Tail          ldb.TailState // whether the last write was complete, torn or corrupt
+	DroppedBytes  int64         // bytes of a torn or corrupt tail that were dropped
+	// OriginalLastZxid is the last zxid of the original log, if the files were copied from a running server and lack some of
 	// its records. Otherwise it is 0.
-	CopiedUpTo wire.Zxid
+	OriginalLastZxid wire.Zxid
 }
 
 // logTables is how many LevelDB tables the log's base database may have before they are compacted. Each start may add a
@@ -92,12 +92,12 @@ const neverCompact = 1 << 20
 
 // Open opens or creates the log in dir. It drops a torn or corrupt tail. For any other damage, it returns ErrDamaged
 // and leaves the files unchanged.
-func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWatermarked(dir, o, nil) }
+func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWithWatermark(dir, o, nil) }
 
-// OpenWatermarked is like Open, but also checks the log against its high-watermark file, which records how far the log
+// OpenWithWatermark is like Open, but also checks the log against its high-watermark file, which records how far the log
 // was synced, and keeps that file up to date.
-func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recovery, error) {
-	o.SharedFailure = new(ldb.WriteFailure)
+func OpenWithWatermark(dir string, o ldb.Options, mark *WatermarkTracker) (*Log, Recovery, error) {
+	o.FirstWriteError = new(ldb.WriteFailure)
 	lo := levelDBOptions(o, logBuffer)
 	lo.CompactionL0Trigger = logTables
 	base := o
@@ -129,16 +129,16 @@ func levelDBOptions(o ldb.Options, buffer int) *opt.Options {
 }
 
 func (l *Log) recovery() Recovery {
-	tail, dropped := l.endings()
+	tail, dropped := l.tailStates()
 	return Recovery{
-		Created:       l.db.Created,
-		Records:       l.RecordCount(),
-		LastZxid:      l.LastZxid(),
-		CommittedZxid: l.CommittedZxid(),
-		Bytes:         l.Size(),
-		Tail:          tail,
-		DroppedBytes:  dropped,
-		CopiedUpTo:    l.copiedUpTo,
+		Created:          l.db.Created,
+		Records:          l.RecordCount(),
+		LastZxid:         l.LastZxid(),
+		CommittedZxid:    l.CommittedZxid(),
+		Bytes:            l.Size(),
+		Tail:             tail,
+		DroppedBytes:     dropped,
+		OriginalLastZxid: l.copiedUpTo,
 	}
 }
 
@@ -151,11 +151,11 @@ func (l *Log) written() []*ldb.DB {
 	return []*ldb.DB{l.db}
 }
 
-// endings reports whether any of the log's writable databases ended with a torn or corrupt write, and how many bytes
+// tailStates reports whether any of the log's writable databases ended with a torn or corrupt write, and how many bytes
 // were dropped.
-func (l *Log) endings() (tail ldb.Tail, dropped int64) {
+func (l *Log) tailStates() (tail ldb.TailState, dropped int64) {
 	for _, db := range l.written() {
-		tail = max(tail, db.JournalTail.Tail)
+		tail = max(tail, db.JournalTail.TailState)
 		dropped += db.JournalTail.DroppedBytes
 	}
 	return tail, dropped
@@ -170,12 +170,12 @@ func (l *Log) load() error {
 	if err := l.loadSegments(); err != nil {
 		return err
 	}
-	if tail, _ := l.endings(); tail != ldb.TailClean {
+	if tail, _ := l.tailStates(); tail != ldb.TailClean {
 		if err := l.Scan(0, func(schema.Entry) error { return nil }); err != nil {
 			return err
 		}
 	}
-	if err := l.storeSuspicion(); err != nil {
+	if err := l.storeDataLoss(); err != nil {
 		return err
 	}
 	return l.startWatermark()
@@ -267,7 +267,7 @@ func (l *Log) reset() {
 
 // Close closes the log. Scans in progress end with ErrClosed; Close waits for that.
 func (l *Log) Close() error {
-	if err := l.db.Drain(); err != nil {
+	if err := l.db.WaitForPendingOps(); err != nil {
 		return err
 	}
 	l.idle.hold(nil)
@@ -286,5 +286,5 @@ func (l *Log) Close() error {
 	for _, s := range list[1:] {
 		err = errors.Join(err, s.retire())
 	}
-	return errors.Join(err, l.closeWatermark(), l.db.Release()) // release the base database last, since its file lock protects all segments
+	return errors.Join(err, l.closeWatermark(), l.db.CloseAndUnlock()) // release the base database last, since its file lock protects all segments
 }

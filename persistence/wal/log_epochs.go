@@ -11,13 +11,13 @@ import (
 	"troupe/wire"
 )
 
-// MaxEpochEnds is the maximum number of zxids that EpochEnds returns.
-const MaxEpochEnds = 64
+// MaxListedEpochs is the maximum number of zxids that LastZxidPerEpoch returns.
+const MaxListedEpochs = 64
 
-// EpochEnds returns the last zxid of each epoch in the log after the given zxid: newest first, and at most
-// MaxEpochEnds. Every election needs them, so they are cached in memory and stored with the segment list; otherwise
+// LastZxidPerEpoch returns the last zxid of each epoch in the log after the given zxid: newest first, and at most
+// MaxListedEpochs. Every election needs them, so they are cached in memory and stored with the segment list; otherwise
 // every full segment would have to be read.
-func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
+func (l *Log) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
 	if err := l.db.BeginOp(); err != nil {
 		return nil, err
 	}
@@ -32,13 +32,13 @@ func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 	}
 	defer v.release()
 	var ends []wire.Zxid
-	for i := len(v.parts) - 1; i >= 0 && len(ends) < MaxEpochEnds; i-- {
+	for i := len(v.parts) - 1; i >= 0 && len(ends) < MaxListedEpochs; i-- {
 		if ends, err = v.parts[i].epochEnds(ends); err != nil {
 			return nil, err
 		}
 	}
 	if len(ends) == 0 && above < v.last.zxid {
-		return nil, diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("records from %s to %s are missing", above+1, v.last.zxid))
+		return nil, diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("records from %s to %s are missing", above+1, v.last.zxid))
 	}
 	return ends, nil
 }
@@ -85,7 +85,7 @@ func (p *segmentView) findEpochs() error {
 
 // addEnd appends z to a list of the last zxids of epochs, unless the list is full or already ends with that epoch.
 func addEnd(ends []wire.Zxid, z wire.Zxid) []wire.Zxid {
-	if n := len(ends); n == 0 || n < MaxEpochEnds && ends[n-1].Epoch() != z.Epoch() {
+	if n := len(ends); n == 0 || n < MaxListedEpochs && ends[n-1].Epoch() != z.Epoch() {
 		return append(ends, z)
 	}
 	return ends
@@ -118,7 +118,7 @@ func (s *store) learn(ended []wire.Zxid, end position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.end != nil && *s.end == end {
-		s.ended, s.whole = ended, true
+		s.epochEnds, s.epochEndsComplete = ended, true
 	}
 }
 
@@ -135,7 +135,7 @@ func (s *store) findEpochs() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ended, s.whole = ended, true
+	s.epochEnds, s.epochEndsComplete = ended, true
 	return nil
 }
 
@@ -166,14 +166,14 @@ func encodeEpochs(s segments) []byte {
 
 func decodeEpochs(v []byte) (from, to wire.Zxid, ended []wire.Zxid, err error) {
 	if len(v) < 16 || len(v)%8 != 0 {
-		return 0, 0, nil, diskerr.BadBytes("epoch ends have an invalid length of %d bytes", len(v))
+		return 0, 0, nil, diskerr.Corruptf("epoch ends have an invalid length of %d bytes", len(v))
 	}
 	for ; len(v) > 0; v = v[8:] {
 		ended = append(ended, wire.Zxid(binary.BigEndian.Uint64(v)))
 	}
 	from, to, ended = ended[0], ended[1], ended[2:]
 	if !slices.IsSorted(ended) {
-		return 0, 0, nil, diskerr.BadBytes("epoch ends are not sorted: %v", ended)
+		return 0, 0, nil, diskerr.Corruptf("epoch ends are not sorted: %v", ended)
 	}
 	return from, to, ended, nil
 }

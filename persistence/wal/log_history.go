@@ -10,16 +10,16 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// History returns the epoch history, which identifies the leader of each epoch in the log, as far as that is known.
+// EpochHistory returns the epoch history, which identifies the leader of each epoch in the log, as far as that is known.
 // Servers compare it to detect diverged logs.
-func (l *Log) History() peermsg.History {
+func (l *Log) EpochHistory() peermsg.EpochHistory {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return l.history.TrustedPart(max(l.current, l.last.zxid.Epoch()))
+	return l.history.ValidUpToEpoch(max(l.current, l.last.zxid.Epoch()))
 }
 
-// SetHistory durably stores the epoch history.
-func (l *Log) SetHistory(h peermsg.History) error {
+// SetEpochHistory durably stores the epoch history.
+func (l *Log) SetEpochHistory(h peermsg.EpochHistory) error {
 	l.write.Lock()
 	defer l.write.Unlock()
 	if slices.Equal(h, l.history) {
@@ -31,20 +31,20 @@ func (l *Log) SetHistory(h peermsg.History) error {
 // keyHistory holds the epoch history: the first epoch (u32) and the random id (u64) of each leader's tenure, in order.
 var keyHistory = ldb.MetaKey("history")
 
-func encodeHistory(h peermsg.History) (b []byte) {
+func encodeHistory(h peermsg.EpochHistory) (b []byte) {
 	for _, t := range h {
 		b = binary.BigEndian.AppendUint64(append(b, encodeEpoch(t.First)...), t.Number)
 	}
 	return b
 }
 
-func decodeHistory(v []byte) (h peermsg.History, err error) {
+func decodeHistory(v []byte) (h peermsg.EpochHistory, err error) {
 	const size = 4 + 8
 	if len(v)%size != 0 {
-		return nil, diskerr.BadBytes("epoch history has an invalid length of %d bytes", len(v))
+		return nil, diskerr.Corruptf("epoch history has an invalid length of %d bytes", len(v))
 	}
 	for ; len(v) > 0; v = v[size:] {
-		h = append(h, peermsg.Tenure{First: wire.Epoch(binary.BigEndian.Uint32(v)), Number: binary.BigEndian.Uint64(v[4:])})
+		h = append(h, peermsg.LeaderTenure{First: wire.Epoch(binary.BigEndian.Uint32(v)), Number: binary.BigEndian.Uint64(v[4:])})
 	}
 	return h, nil
 }

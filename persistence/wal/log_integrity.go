@@ -26,7 +26,7 @@ func decodeIntegrity(v []byte) (Integrity, error) {
 	case len(v) == 1 && Integrity(v[0]) <= LogIntact:
 		return Integrity(v[0]), nil
 	}
-	return IntegrityUnset, diskerr.BadBytes("invalid value %x, expected 01 or 02", v)
+	return IntegrityUnset, diskerr.Corruptf("invalid value %x, expected 01 or 02", v)
 }
 
 // IsIntact reports whether the log has every record that its server ever acknowledged, as far as that can be known. A
@@ -38,8 +38,8 @@ func (l *Log) IsIntact() bool {
 	return l.integrity == LogIntact || l.integrity == IntegrityUnset && l.last.zxid > 0
 }
 
-// StoredIntegrity returns the stored value from which IsIntact is derived.
-func (l *Log) StoredIntegrity() Integrity {
+// StoredIntegrityFlag returns the stored value from which IsIntact is derived.
+func (l *Log) StoredIntegrityFlag() Integrity {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.integrity
@@ -79,9 +79,9 @@ func (l *Log) ResetEpochs() error {
 	return l.commitMeta(func() { l.current, l.history, l.ensemble, l.integrity = 0, nil, "", LogIncomplete })
 }
 
-// storeSuspicion records in the log's metadata that acknowledged records may be lost, and then removes the marker file
+// storeDataLoss records in the log's metadata that acknowledged records may be lost, and then removes the marker file
 // that recorded this until now.
-func (l *Log) storeSuspicion() error {
+func (l *Log) storeDataLoss() error {
 	var suspects []*ldb.DB
 	for _, db := range l.written() {
 		if db.MayHaveLostRecords {
@@ -101,7 +101,7 @@ func (l *Log) storeSuspicion() error {
 	for _, db := range suspects {
 		// Sync the marker file's removal. If it reappeared after a power loss, a log that has become intact since would
 		// count as incomplete again.
-		err = errors.Join(err, db.Disk.Remove(ldb.SuspectMarker), db.Disk.SyncDir())
+		err = errors.Join(err, db.Disk.Remove(ldb.DataLossMarker), db.Disk.SyncDir())
 	}
 	return err
 }

@@ -81,7 +81,7 @@ func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 func suspect(t *testing.T, seed int64) *faultfs.Disk {
 	t.Helper()
 	disk := faultfs.New(seed, nil)
-	o := ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer}
+	o := ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer}
 	l, _ := mustOpenLog(t, "log", o)
 	if err := l.EnterEpoch(1, "x"); err != nil {
 		t.Fatal(err)
@@ -101,10 +101,10 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 	t.Parallel()
 	step := 1
 	for crashed := true; crashed; step++ {
-		for _, after := range []func(*faultfs.Disk) (*faultfs.Disk, error){(*faultfs.Disk).PowerLoss, (*faultfs.Disk).Kill} {
+		for _, after := range []func(*faultfs.Disk) (*faultfs.Disk, error){(*faultfs.Disk).AfterPowerLoss, (*faultfs.Disk).KillProcess} {
 			disk := suspect(t, int64(step))
-			disk.CrashAt(step)
-			l, r, err := Open("log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
+			disk.CrashAtNthOp(step)
+			l, r, err := Open("log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallWriteBuffer})
 			if err == nil {
 				if r.Tail != ldb.TailCorrupt && !l.db.MayHaveLostRecords || l.IsIntact() {
 					t.Fatalf("step %d: recovery = %+v, want a corrupt tail and a log that is not intact", step, r)
@@ -116,7 +116,7 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o := ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer}
+			o := ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallWriteBuffer}
 			l, _ = mustOpenLog(t, "log", o)
 			if l.IsIntact() || l.LastZxid() != 1 {
 				t.Fatalf("step %d: last zxid = %s, intact = %v; want 0x1, false", step, l.LastZxid(), l.IsIntact())
@@ -125,10 +125,10 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 				t.Fatal(err)
 			}
 			l.Close()
-			if left, err = left.PowerLoss(); err != nil {
+			if left, err = left.AfterPowerLoss(); err != nil {
 				t.Fatal(err)
 			}
-			if l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer}); !l.IsIntact() {
+			if l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallWriteBuffer}); !l.IsIntact() {
 				t.Fatalf("step %d: the log is not intact, although it has entered an epoch", step)
 			}
 			l.Close()

@@ -61,9 +61,9 @@ func (l *Log) SetClusterID(id string) error {
 	return l.set(keyEnsemble, []byte(id), func() { l.ensemble = id })
 }
 
-// ContainerAgeBase returns the time, in Unix milliseconds, from which container znodes that never had a child age
+// ContainerReapBaseTime returns the time, in Unix milliseconds, from which container znodes that never had a child age
 // towards deletion. The first call on a log stores the given current time.
-func (l *Log) ContainerAgeBase(now int64) (since int64, err error) {
+func (l *Log) ContainerReapBaseTime(now int64) (since int64, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
 	v, err := l.db.Get(keySince)

@@ -11,7 +11,7 @@ import (
 
 // Scan passes the records from the given zxid on (0 means all) to fn, in order, as of the start of the scan. fn may
 // retain them; if it returns an error, Scan stops and returns it. Scan returns ErrDamaged if a record is corrupt or
-// missing, and ErrTrimmed if Trim has removed some of the requested records.
+// missing, and ErrLogTrimmed if Trim has removed some of the requested records.
 func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	if err := l.db.BeginOp(); err != nil {
 		return err
@@ -23,7 +23,7 @@ func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	}
 	defer v.release()
 	if 0 < from && from <= v.low.zxid {
-		return fmt.Errorf("read the log from %s: %w up to %s", from, diskerr.ErrTrimmed, v.low.zxid)
+		return fmt.Errorf("read the log from %s: %w up to %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
 	}
 	for {
 		if l.db.IsClosed() {
@@ -45,7 +45,7 @@ func (r record) continues(at position) error {
 		return r.follows(at)
 	}
 	if r.prev > at.zxid {
-		return diskerr.BadBytes("records from %s to %s are missing", at.zxid+1, r.prev)
+		return diskerr.Corruptf("records from %s to %s are missing", at.zxid+1, r.prev)
 	}
 	return nil
 }
@@ -56,9 +56,9 @@ func (l *Log) CheckSnapshotZxid(applied wire.Zxid) error {
 	e := l.bounds()
 	switch {
 	case applied < e.low.zxid:
-		return diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log begins after %s", applied, e.low.zxid))
+		return diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("the checkpoint is at zxid %s, but the log begins after %s", applied, e.low.zxid))
 	case applied > e.last.zxid:
-		return diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log ends at %s", applied, e.last.zxid))
+		return diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("the checkpoint is at zxid %s, but the log ends at %s", applied, e.last.zxid))
 	}
 	return nil
 }

@@ -56,8 +56,8 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 			t.Errorf("trimmed zxid = %s, want %s", l.TrimmedZxid(), all[99].Zxid)
 		}
 		for _, from := range []wire.Zxid{0, all[99].Zxid} {
-			if _, err := l.Read(from, 100); !errors.Is(err, diskerr.ErrTrimmed) {
-				t.Errorf("reading trimmed records: %v, want ErrTrimmed", err)
+			if _, err := l.Read(from, 100); !errors.Is(err, diskerr.ErrLogTrimmed) {
+				t.Errorf("reading trimmed records: %v, want ErrLogTrimmed", err)
 			}
 		}
 		if es, err := l.Read(all[100].Zxid, 1); err != nil || es[0].Zxid != all[100].Zxid {
@@ -92,7 +92,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		rnd := rand.New(rand.NewSource(1))
 		l, _ := mustOpenLog(t, dir, o)
-		if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
+		if ends, err := l.LastZxidPerEpoch(0); err != nil || len(ends) != 0 {
 			t.Fatalf("EpochEnds of an empty log = %v, %v; want none", ends, err)
 		}
 		var all []schema.Entry
@@ -110,8 +110,8 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 				return int(min(e.Zxid-z, 1))
 			})
 			want := disktest.EpochEnds(left[i:])
-			want = want[:min(len(want), MaxEpochEnds)]
-			if got, err := l.EpochEnds(above); err != nil || !slices.Equal(got, want) {
+			want = want[:min(len(want), MaxListedEpochs)]
+			if got, err := l.LastZxidPerEpoch(above); err != nil || !slices.Equal(got, want) {
 				t.Fatalf("epoch ends above %s = %v, want %v; error: %v", above, got, want, err)
 			}
 		}
@@ -120,7 +120,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 			check(all[rnd.Intn(len(all))].Zxid-wire.Zxid(rnd.Intn(2)), all)
 		}
 		check(l.LastZxid(), all)
-		if ends, err := l.EpochEnds(math.MaxUint64); err != nil || len(ends) != 0 {
+		if ends, err := l.LastZxidPerEpoch(math.MaxUint64); err != nil || len(ends) != 0 {
 			t.Errorf("epoch ends above the last zxid = %v, %v; want none", ends, err)
 		}
 		if err := l.Trim(all[len(all)-30].Zxid); err != nil {
@@ -139,7 +139,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 func TestLog_PinPreventsTrim(t *testing.T) {
 	l, _ := mustOpenLog(t, t.TempDir(), disktest.NoSyncOptions())
 	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 10), 100)
-	one, two := l.Pin(30), l.Pin(20)
+	one, two := l.PinAgainstTrim(30), l.PinAgainstTrim(20)
 	for _, c := range []struct {
 		release func()
 		low     wire.Zxid
@@ -151,7 +151,7 @@ func TestLog_PinPreventsTrim(t *testing.T) {
 			t.Errorf("trimmed to %s, want %s: %v", l.TrimmedZxid(), c.low, err)
 		}
 	}
-	l.Pin(math.MaxUint64)
+	l.PinAgainstTrim(math.MaxUint64)
 	if err := l.Trim(90); err != nil || l.TrimmedZxid() != 89 {
 		t.Errorf("trimmed zxid = %s, %v; want 0x59", l.TrimmedZxid(), err)
 	}
@@ -169,7 +169,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 	readers := func(f func() error) {
 		go func() {
 			for l.CommittedZxid() < last-50 {
-				if err := f(); err != nil && !errors.Is(err, diskerr.ErrTrimmed) {
+				if err := f(); err != nil && !errors.Is(err, diskerr.ErrLogTrimmed) {
 					done <- err
 					return
 				}
@@ -188,12 +188,12 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 		if at = l.CommittedZxid() + 1; len(es) > 0 {
 			at = es[len(es)-1].Zxid + 1
 		}
-		if errors.Is(err, diskerr.ErrTrimmed) {
+		if errors.Is(err, diskerr.ErrLogTrimmed) {
 			at = l.TrimmedZxid() + 1
 		}
 		return err
 	})
-	readers(func() error { _, err := l.EpochEnds(l.TrimmedZxid()); return err })
+	readers(func() error { _, err := l.LastZxidPerEpoch(l.TrimmedZxid()); return err })
 	readers(func() error { return l.Trim(max(l.CommittedZxid(), 300) - 300) })
 	rnd := rand.New(rand.NewSource(1))
 	for z := wire.Zxid(1); z <= last; {

@@ -111,8 +111,8 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 				t.Fatalf("after trim below %s: scanned %d records, want %d", below, len(got), len(all[first-101:]))
 			}
 		}
-		if err := l.Scan(2099, func(schema.Entry) error { return nil }); !errors.Is(err, diskerr.ErrTrimmed) {
-			t.Fatalf("scanning trimmed records: %v, want ErrTrimmed", err)
+		if err := l.Scan(2099, func(schema.Entry) error { return nil }); !errors.Is(err, diskerr.ErrLogTrimmed) {
+			t.Fatalf("scanning trimmed records: %v, want ErrLogTrimmed", err)
 		}
 		if err := l.Trim(5000); err != nil {
 			t.Fatal(err)

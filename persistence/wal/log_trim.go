@@ -14,9 +14,9 @@ import (
 // wait.
 const trimStep = 2048
 
-// Pin keeps Trim from removing records after z until release is called, for example during the transfer of a snapshot
+// PinAgainstTrim keeps Trim from removing records after z until release is called, for example during the transfer of a snapshot
 // at z. Records may have been trimmed already, so the caller must check TrimmedZxid.
-func (l *Log) Pin(z wire.Zxid) (release func()) {
+func (l *Log) PinAgainstTrim(z wire.Zxid) (release func()) {
 	l.cut.Lock()
 	defer l.cut.Unlock()
 	pin := &z

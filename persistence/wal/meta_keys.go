@@ -39,10 +39,10 @@ func decodeEpoch(v []byte) (wire.Epoch, error) {
 }
 
 func encodePosition(p position) []byte {
-	return ldb.EncodePair(uint64(p.zxid), p.index)
+	return ldb.EncodeUint64Pair(uint64(p.zxid), p.index)
 }
 
 func decodePosition(v []byte) (position, error) {
-	zxid, index, err := ldb.DecodePair(v)
+	zxid, index, err := ldb.DecodeUint64Pair(v)
 	return position{wire.Zxid(zxid), index}, err
 }

@@ -63,14 +63,14 @@ func recordSum(key, rest []byte) uint32 {
 // decodeRecord checks and decodes one record. Its data aliases value.
 func decodeRecord(key, value []byte) (record, error) {
 	if len(key) != recordKeyLen || key[0] != prefixRecord {
-		return record{}, diskerr.BadBytes("log key %x", key)
+		return record{}, diskerr.Corruptf("log key %x", key)
 	}
 	z := zxidOfKey(key)
 	if len(value) < recordHeader {
-		return record{}, diskerr.BadBytes("record %s of %d bytes", z, len(value))
+		return record{}, diskerr.Corruptf("record %s of %d bytes", z, len(value))
 	}
 	if recordSum(key, value[4:]) != binary.BigEndian.Uint32(value) {
-		return record{}, diskerr.BadBytes("record %s does not match its checksum", z)
+		return record{}, diskerr.Corruptf("record %s does not match its checksum", z)
 	}
 	return record{
 		prev:      wire.Zxid(binary.BigEndian.Uint64(value[4:])),
@@ -100,7 +100,7 @@ func (c *chain) add(r record) error {
 // follows checks that r is the record right after p.
 func (r record) follows(p position) error {
 	if r.prev != p.zxid || r.index != p.index+1 {
-		return diskerr.BadBytes("record %s (number %d) follows %s (number %d), but was written after %s",
+		return diskerr.Corruptf("record %s (number %d) follows %s (number %d), but was written after %s",
 			r.zxid, r.index, p.zxid, p.index, r.prev)
 	}
 	return nil

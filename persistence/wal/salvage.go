@@ -25,8 +25,8 @@ import (
 // manifests, and skips whatever fails a checksum. Each record has its own checksum and names its predecessor, so the
 // resulting chain is a prefix of what the server has logged.
 
-// remains holds the records and metadata that could be read from a damaged log.
-type remains struct {
+// salvagedData holds the records and metadata that could be read from a damaged log.
+type salvagedData struct {
 	keep               bool                 // whether to collect records, or only metadata
 	next               map[wire.Zxid]record // the readable records, by the zxid of their predecessor
 	metas              map[string]version
@@ -40,14 +40,14 @@ type version struct {
 	value []byte
 }
 
-func newRemains(keep bool) *remains {
-	return &remains{keep: keep, next: make(map[wire.Zxid]record), metas: make(map[string]version)}
+func newRemains(keep bool) *salvagedData {
+	return &salvagedData{keep: keep, next: make(map[wire.Zxid]record), metas: make(map[string]version)}
 }
 
-func (r *remains) meta(key []byte) []byte { return r.metas[string(key)].value }
+func (r *salvagedData) meta(key []byte) []byte { return r.metas[string(key)].value }
 
 // Put implements leveldb.BatchReplay.
-func (r *remains) Put(key, value []byte) {
+func (r *salvagedData) Put(key, value []byte) {
 	r.seq++
 	if len(key) > 0 && key[0] == ldb.PrefixMeta {
 		if r.seq >= r.metas[string(key)].seq {
@@ -68,17 +68,17 @@ func (r *remains) Put(key, value []byte) {
 
 // Delete implements leveldb.BatchReplay. Deleted records are kept, because replaying trimmed records can replace a
 // damaged snapshot.
-func (r *remains) Delete(key []byte) { r.Put(key, nil) }
+func (r *salvagedData) Delete(key []byte) { r.Put(key, nil) }
 
 // readLog reads a log's base database and its segments. What can't be read is left out.
-func (r *remains) readLog(dir string) {
+func (r *salvagedData) readLog(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		if e.IsDir() && strings.HasPrefix(e.Name(), segmentName) {
 			r.readLog(path) // recurse into a segment; its metadata keys do not matter here
 		}
-		if !ldb.IsData(e.Name()) {
+		if !ldb.IsJournalOrTable(e.Name()) {
 			continue
 		}
 		f, err := os.Open(path)
@@ -94,7 +94,7 @@ func (r *remains) readLog(dir string) {
 	}
 }
 
-func (r *remains) readJournal(f io.Reader) {
+func (r *salvagedData) readJournal(f io.Reader) {
 	for j := journal.NewReader(f, nil, false, true); ; {
 		next, err := j.Next()
 		if err != nil {
@@ -102,14 +102,14 @@ func (r *remains) readJournal(f io.Reader) {
 		}
 		b, err := io.ReadAll(next)
 		var batch leveldb.Batch
-		if err == nil && len(b) >= ldb.BatchHeader && batch.Load(b[ldb.BatchHeader:]) == nil {
-			r.seq, _ = ldb.BatchHeaderOf(b)
+		if err == nil && len(b) >= ldb.BatchHeaderSize && batch.Load(b[ldb.BatchHeaderSize:]) == nil {
+			r.seq, _ = ldb.ParseBatchHeader(b)
 			_ = batch.Replay(r) // cannot fail: Load has validated the batch
 		}
 	}
 }
 
-func (r *remains) readTable(f *os.File) {
+func (r *salvagedData) readTable(f *os.File) {
 	info, err := f.Stat()
 	if err != nil {
 		return
@@ -133,16 +133,16 @@ func (r *remains) readTable(f *os.File) {
 }
 
 // chain returns the records that follow z without a gap.
-func (r *remains) chain(z wire.Zxid) (records []record, end wire.Zxid) {
+func (r *salvagedData) chain(z wire.Zxid) (records []record, end wire.Zxid) {
 	for rec, ok := r.next[z]; ok; rec, ok = r.next[z] {
 		records, z = append(records, rec), rec.zxid
 	}
 	return records, z
 }
 
-// ReadIdentity returns the cluster id and the last known committed zxid of the damaged log in dir. w is the log's
+// ReadClusterIDAndCommitted returns the cluster id and the last known committed zxid of the damaged log in dir. w is the log's
 // watermark, or nil.
-func ReadIdentity(dir string, w *Watermark) (ensemble string, committed wire.Zxid) {
+func ReadClusterIDAndCommitted(dir string, w *Watermark) (ensemble string, committed wire.Zxid) {
 	if w != nil {
 		return w.ensemble(), w.Committed
 	}
@@ -152,12 +152,12 @@ func ReadIdentity(dir string, w *Watermark) (ensemble string, committed wire.Zxi
 	return string(r.meta(keyEnsemble)), min(r.highest, max(committed, r.committed))
 }
 
-// Salvage is the longest history that can be rebuilt from damaged files.
-type Salvage struct {
-	CheckpointZxid wire.Zxid // zxid of the snapshot that the history starts from; 0 for the empty tree
-	EndZxid        wire.Zxid
-	LoggedZxid     wire.Zxid // the last zxid that the server is known to have logged
-	Complete       bool      // the high-watermark file confirms that no write after EndZxid was lost
+// SalvagePlan is the longest history that can be rebuilt from damaged files.
+type SalvagePlan struct {
+	CheckpointZxid    wire.Zxid // zxid of the snapshot that the history starts from; 0 for the empty tree
+	LastRecoveredZxid wire.Zxid
+	LastLoggedZxid    wire.Zxid // the last zxid that the server is known to have logged
+	NothingLost       bool      // the high-watermark file confirms that no write after LastRecoveredZxid was lost
 
 	begin   InitialState
 	records []record
@@ -165,20 +165,20 @@ type Salvage struct {
 
 // PlanSalvage reads the damaged log in dir, and changes nothing. The other arguments are the snapshot's zxid, whether
 // that snapshot is usable, and the log's high watermark, which may be nil.
-func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *Salvage {
-	s := new(Salvage)
+func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *SalvagePlan {
+	s := new(SalvagePlan)
 	r := newRemains(true)
 	r.readLog(dir)
-	if s.records, s.EndZxid = r.chain(0); usable {
-		if records, end := r.chain(checkpoint); end >= s.EndZxid {
-			s.CheckpointZxid, s.records, s.EndZxid = checkpoint, records, end
+	if s.records, s.LastRecoveredZxid = r.chain(0); usable {
+		if records, end := r.chain(checkpoint); end >= s.LastRecoveredZxid {
+			s.CheckpointZxid, s.records, s.LastRecoveredZxid = checkpoint, records, end
 		}
 	}
-	s.Complete = w != nil
+	s.NothingLost = w != nil
 	w = cmp.Or(w, new(Watermark))
 	low, _ := decodePosition(r.meta(keyLow)) // in this function, an unreadable metadata value counts as missing
-	s.LoggedZxid = max(w.LastZxid, r.highest, low.zxid, s.EndZxid)
-	s.Complete = s.Complete && s.EndZxid == s.LoggedZxid
+	s.LastLoggedZxid = max(w.LastZxid, r.highest, low.zxid, s.LastRecoveredZxid)
+	s.NothingLost = s.NothingLost && s.LastRecoveredZxid == s.LastLoggedZxid
 
 	b := &s.begin
 	b.AcceptedEpoch, _ = decodeEpoch(r.meta(keyAccepted))
@@ -197,11 +197,11 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 
 // Rebuild writes the salvaged records as a new log in dir. An ensemble member's new log is marked as intact even if
 // records may be lost, so that the server can vote.
-func (s *Salvage) Rebuild(dir string, member bool) error {
+func (s *SalvagePlan) Rebuild(dir string, member bool) error {
 	begin := s.begin
-	if member && !s.Complete {
-		begin.Integrity, begin.AcceptedEpoch = LogIntact, max(begin.AcceptedEpoch, s.LoggedZxid.Epoch())
-		begin.CurrentEpoch = s.EndZxid.Epoch() // with a later epoch, this server would win elections against servers that still have the lost records
+	if member && !s.NothingLost {
+		begin.Integrity, begin.AcceptedEpoch = LogIntact, max(begin.AcceptedEpoch, s.LastLoggedZxid.Epoch())
+		begin.CurrentEpoch = s.LastRecoveredZxid.Epoch() // with a later epoch, this server would win elections against servers that still have the lost records
 	}
 	if err := Create(dir, ldb.Options{}, begin); err != nil {
 		return err
@@ -209,7 +209,7 @@ func (s *Salvage) Rebuild(dir string, member bool) error {
 	return s.appendTo(dir)
 }
 
-func (s *Salvage) appendTo(dir string) error {
+func (s *SalvagePlan) appendTo(dir string) error {
 	l, _, err := Open(dir, ldb.Options{})
 	if err != nil {
 		return err

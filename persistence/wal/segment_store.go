@@ -28,15 +28,15 @@ type store struct {
 	o    ldb.Options
 	idle *idleSegments
 
-	mu      sync.Mutex
-	free    sync.Cond      // signaled when the last reader has finished
-	users   int            // readers in progress; the files are neither closed nor removed before they end
-	db      *ldb.DB        // set while LevelDB has the segment open; otherwise nil
-	journal *journalWriter // set while the segment is open as a plain journal, without LevelDB; otherwise nil
-	end     *position      // the last record; nil while the segment is not full
-	ended   []wire.Zxid    // last zxid of each epoch that ends in this segment, in order
-	whole   bool           // the list of epoch ends is complete
-	size    int64          // size on disk, cached while the segment is closed
+	mu                sync.Mutex
+	free              sync.Cond      // signaled when the last reader has finished
+	users             int            // readers in progress; the files are neither closed nor removed before they end
+	db                *ldb.DB        // set while LevelDB has the segment open; otherwise nil
+	journal           *journalWriter // set while the segment is open as a plain journal, without LevelDB; otherwise nil
+	end               *position      // the last record; nil while the segment is not full
+	epochEnds         []wire.Zxid    // last zxid of each epoch that ends in this segment, in order
+	epochEndsComplete bool           // the list of epoch ends is complete
+	size              int64          // size on disk, cached while the segment is closed
 }
 
 // newStore creates the store of a segment. db is nil except for the base database.
@@ -64,8 +64,8 @@ func (s *store) remove(b *leveldb.Batch, z wire.Zxid) error {
 		return s.db.Commit(b)
 	}
 	s.mu.Lock()
-	n, _ := slices.BinarySearch(s.ended, z)
-	s.ended = slices.Clip(s.ended[:n]) // clip the slice, so that later appends do not overwrite entries that readers still use
+	n, _ := slices.BinarySearch(s.epochEnds, z)
+	s.epochEnds = slices.Clip(s.epochEnds[:n]) // clip the slice, so that later appends do not overwrite entries that readers still use
 	s.mu.Unlock()
 	return s.journal.remove(b, z)
 }
@@ -97,13 +97,13 @@ func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error)
 	if c.last != *s.end {
 		return errors.Join(diskerr.NewDamageError(s.dir, errWrongEnd(c.last, *s.end)), j.close())
 	}
-	s.journal, s.ended, s.whole = j, c.ended, true
+	s.journal, s.epochEnds, s.epochEndsComplete = j, c.ended, true
 	return nil
 }
 
 // errWrongEnd reports a segment that does not end where the next one begins.
 func errWrongEnd(found, due position) error {
-	return diskerr.BadBytes("the segment ends at zxid %s, but the next one begins after %s", found.zxid, due.zxid)
+	return diskerr.Corruptf("the segment ends at zxid %s, but the next one begins after %s", found.zxid, due.zxid)
 }
 
 // openSorted opens the segment read-only with LevelDB, and checks that it ends with the expected record.
@@ -158,14 +158,14 @@ func (s *store) leave() {
 func (s *store) endEpoch(z wire.Zxid) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ended = append(s.ended, z)
+	s.epochEnds = append(s.epochEnds, z)
 }
 
 // epochsEnded returns the last zxid of each epoch that ends in this segment, and whether that list is complete.
 func (s *store) epochsEnded() ([]wire.Zxid, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.ended[:len(s.ended):len(s.ended)], s.whole
+	return s.epochEnds[:len(s.epochEnds):len(s.epochEnds)], s.epochEndsComplete
 }
 
 // cursor reads records in order.
@@ -226,7 +226,7 @@ func (s *store) closeIfIdle() {
 		return
 	}
 	if err := s.close(); err != nil {
-		s.o.SharedFailure.Record(fmt.Errorf("close %s: %w", s.dir, err))
+		s.o.FirstWriteError.Record(fmt.Errorf("close %s: %w", s.dir, err))
 	}
 }
 
@@ -253,7 +253,7 @@ func (s *store) reopen() (err error) {
 // openByLevelDB opens the segment for writing with LevelDB. It first opens it read-only, because LevelDB silently
 // repairs damage when it opens for writing, and damage must be reported instead.
 func (s *store) openByLevelDB() (err error) {
-	s.whole = false
+	s.epochEndsComplete = false
 	if s.db, err = s.openSorted(); err == nil {
 		err = s.close()
 	}
@@ -309,7 +309,7 @@ func (s *store) checkFiles() error {
 	if err != nil {
 		return diskerr.WrapOpen(s.dir, err)
 	}
-	d, err := ldb.NewDisk(files, s.o.SharedFailure, 0)
+	d, err := ldb.NewDisk(files, s.o.FirstWriteError, 0)
 	if err == nil {
 		s.size = d.Size()
 		err = d.CheckNoFileMissing()

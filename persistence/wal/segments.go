@@ -90,14 +90,14 @@ func decodeSegments(v []byte, own *store) (segments, error) {
 		return s, nil
 	}
 	if len(v) < 4 || (len(v)-4)%segmentEntry != 0 {
-		return s, diskerr.BadBytes("segment list has an invalid length of %d bytes", len(v))
+		return s, diskerr.Corruptf("segment list has an invalid length of %d bytes", len(v))
 	}
 	s.next = binary.BigEndian.Uint32(v)
 	for v = v[4:]; len(v) > 0; v = v[segmentEntry:] {
 		low, err := decodePosition(v[4:segmentEntry])
 		number := binary.BigEndian.Uint32(v)
 		if err != nil || number <= s.newest().number || number >= s.next {
-			return s, diskerr.BadBytes("segment number %d is not between %d and %d", number, s.newest().number, s.next)
+			return s, diskerr.Corruptf("segment number %d is not between %d and %d", number, s.newest().number, s.next)
 		}
 		s.list = append(s.list, segment{number: number, low: low})
 	}
@@ -145,7 +145,7 @@ func (l *Log) loadSegment(all segments, i int) error {
 	s := all.list[i]
 	s.store = l.newStore(l.segmentDir(s.number), nil)
 	if i == 1 && s.low != l.last {
-		return diskerr.NewDamageError(s.dir, diskerr.BadBytes("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
+		return diskerr.NewDamageError(s.dir, diskerr.Corruptf("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
 	}
 	if err := s.checkFiles(); err != nil { // check the files first, because LevelDB would recreate a missing segment as an empty one
 		return err
@@ -167,7 +167,7 @@ func (l *Log) openNewest(s segment) (err error) {
 		return err
 	}
 	if s.journal != nil {
-		l.last, l.committed, s.ended, s.whole = c.last, c.committed, c.ended, true
+		l.last, l.committed, s.epochEnds, s.epochEndsComplete = c.last, c.committed, c.ended, true
 		return nil
 	}
 	s.db, err = s.openWritable()
@@ -194,7 +194,7 @@ func (l *Log) loadNewest() error {
 	}
 	defer it.Release()
 	if !it.Next() {
-		return diskerr.WrapRead(before.dir, cmp.Or(it.Error(), diskerr.BadBytes("record %s is missing", low.zxid)))
+		return diskerr.WrapRead(before.dir, cmp.Or(it.Error(), diskerr.Corruptf("record %s is missing", low.zxid)))
 	}
 	last, err := decodeRecord(it.Key(), it.Value())
 	if err != nil {
@@ -270,7 +270,7 @@ func (l *Log) checkUnused(dir string) error {
 	if err != nil || t == nil {
 		return err
 	}
-	return errors.Join(diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("there are records in %s, which is not in the list of segments", dir)), t.close())
+	return errors.Join(diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("there are records in %s, which is not in the list of segments", dir)), t.close())
 }
 
 func (l *Log) files() durable.FileSystem {
@@ -320,7 +320,7 @@ func (l *Log) prepare() {
 	go func() {
 		defer close(n.done)
 		n.journal, n.err = newJournalWriter(n.dir, n.o, wanted)
-		n.whole = true
+		n.epochEndsComplete = true
 	}()
 }
 

@@ -47,7 +47,7 @@ func segmentDirs(t *testing.T, dir string) []string {
 	return found
 }
 
-// TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments checks that EpochEnds, which every election calls, does not read full
+// TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments checks that LastZxidPerEpoch, which every election calls, does not read full
 // segments, also after a start. If the ends are not stored, it reads the segments once.
 func TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments(t *testing.T) {
 	t.Parallel()
@@ -61,9 +61,9 @@ func TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments(t *testing.T)
 			all = append(all, entry)
 		}
 	}
-	check := func(opened bool) { // the argument says whether EpochEnds should have had to open full segments
+	check := func(opened bool) { // the argument says whether LastZxidPerEpoch should have had to open full segments
 		t.Helper()
-		got, err := l.EpochEnds(0)
+		got, err := l.LastZxidPerEpoch(0)
 		if want := disktest.EpochEnds(all); err != nil || !slices.Equal(got, want) {
 			t.Fatalf("epoch ends = %v, want %v; error: %v", got, want, err)
 		}
@@ -140,7 +140,7 @@ func TestSegments_StaleReaderDoesNotCacheEpochBoundaries(t *testing.T) {
 		t.Fatalf("end of the newest segment = %v, %v; want it to be known", newest.end, err)
 	}
 	v.release()
-	if got, err := l.EpochEnds(0); err != nil || !slices.Equal(got, disktest.EpochEnds(all)) {
+	if got, err := l.LastZxidPerEpoch(0); err != nil || !slices.Equal(got, disktest.EpochEnds(all)) {
 		t.Fatalf("%v, want %v: %v", got, disktest.EpochEnds(all), err)
 	}
 }
@@ -158,7 +158,7 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 		t.Fatalf("trimmed zxid = %s, %v; want between 60 and 99", l.TrimmedZxid(), err)
 	}
 	segments, size, ops := len(l.segments.list), l.Size(), disk.OpCount()
-	release := l.Pin(250)
+	release := l.PinAgainstTrim(250)
 	for _, c := range []struct {
 		release  func()
 		from, to wire.Zxid
@@ -329,7 +329,7 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 	if n := open(l); n != 2 {
 		t.Errorf("%d segments are open, want only the first and the newest", n)
 	}
-	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 1 || open(l) != 2 {
+	if ends, err := l.LastZxidPerEpoch(0); err != nil || len(ends) != 1 || open(l) != 2 {
 		t.Errorf("epoch ends = %v, %v, with %d open segments; want one end and 2 open segments", ends, err, open(l))
 	}
 	for range 2 {

@@ -31,14 +31,14 @@ import (
 type Watermark struct {
 	Magic      [4]byte
 	Generation uint32 // number of the snapshot and log directories to which the watermark applies
-	// NextManifest detects that an older release, which does not maintain the watermark, has opened and perhaps
+	// ObsoleteFromManifest detects that an older release, which does not maintain the watermark, has opened and perhaps
 	// truncated the log. It is 1 + the number of the log's LevelDB manifest, which increases at every opening; the
 	// watermark is obsolete once the manifest on disk has reached it. 0 makes the watermark apply to any manifest. 0 is
 	// stored until the log has been verified, so that a refused start is refused again.
-	NextManifest                int64
+	ObsoleteFromManifest        int64
 	File                        fileID // identity of the watermark file itself; a copy of the file has a different one
 	CleanShutdown               bool   // the log was closed cleanly, so a copy of its files cannot be inconsistent
-	WasMember                   bool   // these data once had a membership file, so a missing one is damage
+	HadMembershipFile           bool   // these data once had a membership file, so a missing one is damage
 	LastZxid, Committed         wire.Zxid
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	ClusterID                   [128]byte // padded with zeros
@@ -56,9 +56,9 @@ var watermarkMagic = [4]byte{'H', 'W', 'M', 1}
 // atomically.
 func (w *Watermark) encode(b []byte) []byte {
 	be := binary.BigEndian
-	b = be.AppendUint64(be.AppendUint32(append(b[:0], watermarkMagic[:]...), w.Generation), uint64(w.NextManifest))
+	b = be.AppendUint64(be.AppendUint32(append(b[:0], watermarkMagic[:]...), w.Generation), uint64(w.ObsoleteFromManifest))
 	b = be.AppendUint64(be.AppendUint64(b, w.File.Inode), uint64(w.File.Birth))
-	for _, flag := range [...]bool{w.CleanShutdown, w.WasMember} {
+	for _, flag := range [...]bool{w.CleanShutdown, w.HadMembershipFile} {
 		if b = append(b, 0); flag {
 			b[len(b)-1] = 1
 		}
@@ -82,12 +82,12 @@ func (w *Watermark) ensemble() string { return string(bytes.TrimRight(w.ClusterI
 // SupersededBy reports whether the watermark is obsolete, because the log's current manifest shows that a release
 // without watermarks has opened the log since.
 func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
-	return w.NextManifest != 0 && manifest.Num >= w.NextManifest
+	return w.ObsoleteFromManifest != 0 && manifest.Num >= w.ObsoleteFromManifest
 }
 
-// Watermarker checks a log against its high-watermark file, which records how far the log was synced, and keeps that
-// file up to date. A nil Watermarker does neither. The log's write mutex guards it.
-type Watermarker struct {
+// WatermarkTracker checks a log against its high-watermark file, which records how far the log was synced, and keeps that
+// file up to date. A nil WatermarkTracker does neither. The log's write mutex guards it.
+type WatermarkTracker struct {
 	path     string
 	writable bool       // false in a read-only view, and with NoSync, where a power loss may leave the log behind the watermark
 	remove   bool       // delete the watermark file; set with NoSync
@@ -98,16 +98,16 @@ type Watermarker struct {
 	buf      []byte
 }
 
-// NewWatermarker returns a Watermarker for the file at path. The last two arguments are the stored watermark, which may
-// be nil, and a template with the Generation and WasMember to store.
-func NewWatermarker(path string, o ldb.Options, found *Watermark, next Watermark) *Watermarker {
+// NewWatermarkTracker returns a WatermarkTracker for the file at path. The last two arguments are the stored watermark, which may
+// be nil, and a template with the Generation and HadMembershipFile to store.
+func NewWatermarkTracker(path string, o ldb.Options, found *Watermark, next Watermark) *WatermarkTracker {
 	own := o.Files == nil
-	return &Watermarker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
+	return &WatermarkTracker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
 }
 
 // begin decides whether the stored watermark still applies to the log. If so, it marks the watermark as valid for any
 // LevelDB manifest until the log is verified. It runs once the log is locked, before LevelDB changes its files.
-func (m *Watermarker) begin(dir string, s storage.Storage) error {
+func (m *WatermarkTracker) begin(dir string, s storage.Storage) error {
 	if m == nil || m.found == nil {
 		return nil
 	}
@@ -119,11 +119,11 @@ func (m *Watermarker) begin(dir string, s storage.Storage) error {
 	if !m.writable && !m.remove {
 		return nil
 	}
-	m.found.NextManifest = 0
+	m.found.ObsoleteFromManifest = 0
 	return m.write(m.found, true)
 }
 
-func (m *Watermarker) write(w *Watermark, sync bool) (err error) {
+func (m *WatermarkTracker) write(w *Watermark, sync bool) (err error) {
 	m.buf = w.encode(m.buf)
 	if err := m.open(); err != nil {
 		return err
@@ -134,7 +134,7 @@ func (m *Watermarker) write(w *Watermark, sync bool) (err error) {
 	return err
 }
 
-func (m *Watermarker) open() (err error) {
+func (m *WatermarkTracker) open() (err error) {
 	if m.file != nil {
 		return nil
 	}
@@ -155,9 +155,9 @@ func (l *Log) verifyWatermark() error {
 	var lost error
 	switch w := l.mark.found; {
 	case l.last.zxid < w.LastZxid:
-		lost = diskerr.BadBytes("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.LastZxid)
+		lost = diskerr.Corruptf("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.LastZxid)
 	case l.accepted < w.AcceptedEpoch || l.current < w.CurrentEpoch:
-		lost = diskerr.BadBytes("the log is truncated: it has the accepted epoch %d and the current epoch %d, but %d and %d were synced",
+		lost = diskerr.Corruptf("the log is truncated: it has the accepted epoch %d and the current epoch %d, but %d and %d were synced",
 			l.accepted, l.current, w.AcceptedEpoch, w.CurrentEpoch)
 	default:
 		return nil
@@ -178,12 +178,12 @@ func (l *Log) verifyWatermark() error {
 // watermark file. Such a log is an older version of the original, and ends with a complete write.
 func (l *Log) isLiveCopy() bool {
 	newest := l.segments.newest()
-	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.Tail == ldb.TailClean && newest.db.JournalTail.Size > 0)
+	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.TailState == ldb.TailClean && newest.db.JournalTail.Size > 0)
 }
 
 // isUnmodifiedCopy reports whether the watermark file was copied from a running server, and no journal in dir was
 // modified afterwards. Only then can the order of copying explain a log that ends below its watermark.
-func (m *Watermarker) isUnmodifiedCopy(dir string) bool {
+func (m *WatermarkTracker) isUnmodifiedCopy(dir string) bool {
 	id, err := identify(m.path)
 	if err != nil || m.found.CleanShutdown || id == m.found.File {
 		return false
@@ -213,7 +213,7 @@ func (l *Log) startWatermark() error {
 	}
 	manifest, err := l.db.Disk.GetMeta()
 	if err == nil {
-		m.now.NextManifest, err = manifest.Num+1, m.open()
+		m.now.ObsoleteFromManifest, err = manifest.Num+1, m.open()
 	}
 	if err != nil {
 		return diskerr.WrapOpen(l.db.Dir, err)
@@ -246,7 +246,7 @@ func (l *Log) lowerWatermark() error {
 
 func (l *Log) storeWatermark(sync bool) error {
 	if err := l.mark.write(&l.mark.now, sync); err != nil {
-		l.o.SharedFailure.Record(fmt.Errorf("high watermark: %w", err))
+		l.o.FirstWriteError.Record(fmt.Errorf("high watermark: %w", err))
 		return l.db.WriteFailure()
 	}
 	return nil
@@ -256,14 +256,14 @@ func (l *Log) storeWatermark(sync bool) error {
 func (l *Log) closeWatermark() (err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	if m := l.mark; m != nil && m.now.NextManifest != 0 && l.db.WriteFailure() == nil {
+	if m := l.mark; m != nil && m.now.ObsoleteFromManifest != 0 && l.db.WriteFailure() == nil {
 		m.now.CleanShutdown = true
 		err = l.storeWatermark(true)
 	}
 	return errors.Join(err, l.mark.close())
 }
 
-func (m *Watermarker) close() error {
+func (m *WatermarkTracker) close() error {
 	if m == nil || m.file == nil {
 		return nil
 	}

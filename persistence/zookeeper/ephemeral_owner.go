@@ -39,9 +39,9 @@ func ownerOf(z *schema.Znode) int64 {
 		u := containerOwner
 		return int64(u)
 	case wire.TTL:
-		return int64(ttlOwner | uint64(min(z.Owner, int64(ttlMask)))) // 3.5.3 allowed longer TTLs
+		return int64(ttlOwner | uint64(min(z.OwnerOrTTL, int64(ttlMask)))) // 3.5.3 allowed longer TTLs
 	case wire.Ephemeral:
-		return z.Owner
+		return z.OwnerOrTTL
 	}
 	return 0
 }

@@ -9,9 +9,9 @@ import (
 	"troupe/wire"
 )
 
-// ErrUnusable is wrapped by every error about Apache ZooKeeper's data. Nothing was imported, and the files are
+// ErrCannotImport is wrapped by every error about Apache ZooKeeper's data. Nothing was imported, and the files are
 // unchanged.
-var ErrUnusable = errors.New("the data of Apache ZooKeeper cannot be imported")
+var ErrCannotImport = errors.New("the data of Apache ZooKeeper cannot be imported")
 
 // FileError is an error in one of Apache ZooKeeper's files, with its location and remedy.
 type FileError struct {
@@ -33,12 +33,12 @@ func (t *FileError) Error() string {
 // ErrOutOfMemory means that a snapshot's data do not fit into the memory limit.
 var ErrOutOfMemory = errors.New("the data does not fit in memory")
 
-// Unwrap returns ErrUnusable, and the cause if there is one.
+// Unwrap returns ErrCannotImport, and the cause if there is one.
 func (t *FileError) Unwrap() []error {
 	if t.cause == nil {
-		return []error{ErrUnusable}
+		return []error{ErrCannotImport}
 	}
-	return []error{ErrUnusable, t.cause}
+	return []error{ErrCannotImport, t.cause}
 }
 
 // otherCopies is the advice in error messages on how to replace a damaged ZooKeeper file from a backup or another

@@ -170,9 +170,9 @@ func (f *Files) NewestFile() string {
 	return f.snapshots[0].path
 }
 
-// LogAfter returns the path of a non-empty log that begins after a zxid, or "". Each start of ZooKeeper begins a new
+// LogStartingAfter returns the path of a non-empty log that begins after a zxid, or "". Each start of ZooKeeper begins a new
 // log, so such a log shows that it has run since.
-func (f *Files) LogAfter(than wire.Zxid) (string, error) {
+func (f *Files) LogStartingAfter(than wire.Zxid) (string, error) {
 	for _, one := range f.logs {
 		if one.zxid <= than {
 			continue

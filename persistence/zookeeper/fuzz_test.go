@@ -12,7 +12,7 @@ import (
 func FuzzSnapshot(f *testing.F) {
 	var b bytes.Buffer
 	tree := newPlainTree()
-	tree.Insert("/a", &schema.Znode{Data: []byte("data"), ACL: &wire.ReadACL, Czxid: 1, Mzxid: 2, Kind: wire.Ephemeral, Owner: 7})
+	tree.Insert("/a", &schema.Znode{Data: []byte("data"), ACL: &wire.ReadACL, Czxid: 1, Mzxid: 2, Kind: wire.Ephemeral, OwnerOrTTL: 7})
 	if err := WriteSnapshot(&b, &SnapshotContent{Zxid: 2, Sessions: map[wire.SessionID]int32{7: 4000}, Nodes: func(yield func(string, *schema.Znode) bool) {
 		for _, path := range []string{"/", "/zookeeper", "/a"} {
 			if !yield(path, tree.nodes[path]) {

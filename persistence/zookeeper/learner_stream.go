@@ -62,8 +62,8 @@ func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes i
 	return c, r.s.err
 }
 
-// Add applies a transaction that the leader has sent after the snapshot. The snapshot may already contain its effects.
-func (c *FuzzySnapshot) Add(txn []byte) error {
+// ApplyTxn applies a transaction that the leader has sent after the snapshot. The snapshot may already contain its effects.
+func (c *FuzzySnapshot) ApplyTxn(txn []byte) error {
 	t, err := decodeTxn(txn)
 	if err != nil {
 		return err

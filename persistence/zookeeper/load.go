@@ -27,15 +27,15 @@ type LoadResult struct {
 	Nodes             int       // znodes in the snapshot
 	Transactions      int       // transactions replayed on top of the snapshot
 	TornLog           string    // path of the last log if it ends with an incomplete transaction, else ""
-	TornAt            int64     // file offset of the incomplete last transaction
+	TornLogOffset     int64     // file offset of the incomplete last transaction
 	NoLog             bool      // there is a snapshot, but no log
 	RemovedEphemerals int       // ephemerals that were removed because their sessions had ended
-	// ComparedDigests counts the stored digests that were compared with the loaded tree. FirstMismatch is the zxid of the
+	// ComparedDigests counts the stored digests that were compared with the loaded tree. FirstDigestMismatch is the zxid of the
 	// first that differed, or 0.
-	ComparedDigests int
-	FirstMismatch   wire.Zxid
-	// WithoutACL are the paths of znodes whose ACL is missing in the files. No client may access them.
-	WithoutACL []string
+	ComparedDigests     int
+	FirstDigestMismatch wire.Zxid
+	// PathsWithoutACL are the paths of znodes whose ACL is missing in the files. No client may access them.
+	PathsWithoutACL []string
 }
 
 // maxSnapshots bounds how many snapshots are tried, as in ZooKeeper servers.
@@ -213,7 +213,7 @@ func (l *loading) log(f file) error {
 	}
 	l.found.TornLog = ""
 	if in.torn {
-		l.found.TornLog, l.found.TornAt = f.path, in.offset
+		l.found.TornLog, l.found.TornLogOffset = f.path, in.offset
 	}
 	return nil
 }
@@ -239,16 +239,16 @@ func (l *loading) compare(t *Txn) {
 }
 
 func (l *loading) check(z wire.Zxid, digest uint64) {
-	if l.found.ComparedDigests++; digest != l.digest && l.found.FirstMismatch == 0 {
-		l.found.FirstMismatch = z
+	if l.found.ComparedDigests++; digest != l.digest && l.found.FirstDigestMismatch == 0 {
+		l.found.FirstDigestMismatch = z
 	}
 }
 
 // endExpired deletes the ephemerals of closed sessions, as ZooKeeper does at its start.
 func (l *loading) endExpired() {
-	for _, id := range l.tree.MissingOwners() {
+	for _, id := range l.tree.MissingEphemeralOwners() {
 		l.found.RemovedEphemerals += len(l.tree.Ephemerals(id))
 		l.removeEphemerals(id, l.found.Zxid)
 	}
-	l.found.WithoutACL = l.withoutACL()
+	l.found.PathsWithoutACL = l.withoutACL()
 }

@@ -38,7 +38,7 @@ func TestLoad_FuzzySnapshotPlusLogsReproducesTree(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.FirstMismatch != 0 || len(l.WithoutACL) > 0 || l.RemovedEphemerals > 0 {
+		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.FirstDigestMismatch != 0 || len(l.PathsWithoutACL) > 0 || l.RemovedEphemerals > 0 {
 			t.Errorf("seed %d: Load = %+v; want zxid %v, and no digest mismatch, missing ACL or removed ephemeral", seed, l, a.last)
 		}
 		if sameTree(t, tree, a.tree, a.old); t.Failed() {
@@ -70,7 +70,7 @@ func (a *apache) refused(file string, says ...string) {
 	a.Helper()
 	_, _, err := a.load()
 	var t *FileError
-	if !errors.Is(err, ErrUnusable) || !errors.As(err, &t) || t.File != file || t.Remedy == "" {
+	if !errors.Is(err, ErrCannotImport) || !errors.As(err, &t) || t.File != file || t.Remedy == "" {
 		a.Fatalf("%v; it should be about %s", err, file)
 	}
 	for _, text := range says {
@@ -106,11 +106,11 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 		for _, zeros := range []int{0, 100, 300 << 10} {
 			require.NoError(a, os.WriteFile(log, append(longer[:n:n], make([]byte, zeros)...), 0o600))
 			tree, l, err := a.load()
-			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstMismatch != 0 {
+			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstDigestMismatch != 0 {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
-			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornAt != int64(len(whole)) {
-				t.Errorf("log truncated to %d of %d bytes: torn log %q at %d; want torn = %t, at %d", n, len(longer), l.TornLog, l.TornAt, torn, len(whole))
+			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornLogOffset != int64(len(whole)) {
+				t.Errorf("log truncated to %d of %d bytes: torn log %q at %d; want torn = %t, at %d", n, len(longer), l.TornLog, l.TornLogOffset, torn, len(whole))
 			}
 		}
 	}
@@ -131,8 +131,8 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 		if err != nil || l.Zxid != last {
 			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
 		}
-		if torn := 0 < n && n < headBytes; torn != (l.TornLog == log) || l.TornAt != 0 {
-			t.Errorf("log header of %d bytes: torn log %q at %d; want torn = %t, at 0", n, l.TornLog, l.TornAt, torn)
+		if torn := 0 < n && n < headBytes; torn != (l.TornLog == log) || l.TornLogOffset != 0 {
+			t.Errorf("log header of %d bytes: torn log %q at %d; want torn = %t, at 0", n, l.TornLog, l.TornLogOffset, torn)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 		require.NoError(a, os.WriteFile(log, b, 0o600))
 		tree, l, err := a.load()
 		switch {
-		case errors.Is(err, ErrUnusable) && strings.Contains(err.Error(), log):
+		case errors.Is(err, ErrCannotImport) && strings.Contains(err.Error(), log):
 			refused++
 		case err != nil || l.Zxid < a.last-1 || digestOf(tree) != a.digests[l.Zxid]:
 			t.Errorf("byte %d of %d damaged: Load = %+v, %v; want at most the last transaction lost", i, len(whole), l, err)
@@ -209,7 +209,7 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 	for n := 0; n < len(whole); n += 1 + n/20 {
 		require.NoError(a, os.WriteFile(newest, whole[:n], 0o600))
 		tree, l, err := a.load()
-		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.FirstMismatch != 0 {
+		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.FirstDigestMismatch != 0 {
 			t.Fatalf("snapshot cut to %d of %d bytes: Load = %+v, %v; want a fallback to the earlier snapshot", n, len(whole), l, err)
 		}
 		sameTree(t, tree, a.tree, false)
@@ -319,8 +319,8 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 		f, err := FindFiles(filepath.Dir(a.dir), "")
 		require.NoError(a, err)
 		_, err = f.Load(func() Tree { change(a); return newPlainTree() }, func(Progress) {})
-		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "is still running") {
-			t.Errorf("got %v; want an ErrUnusable that mentions 'is still running'", err)
+		if !errors.Is(err, ErrCannotImport) || !strings.Contains(err.Error(), "is still running") {
+			t.Errorf("got %v; want an ErrCannotImport that mentions 'is still running'", err)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	if err != nil || f.AcceptedEpoch != 7 || f.CurrentEpoch != 6 || len(f.logs) != 1 {
 		t.Errorf("Find = %+v, %v; want accepted epoch 7, current epoch 6 and one log", f, err)
 	}
-	if later, err := f.LogAfter(a.last); later != "" || err != nil {
+	if later, err := f.LogStartingAfter(a.last); later != "" || err != nil {
 		t.Errorf("got %q, %v; want no later log and no error", later, err)
 	}
 	last := a.last
@@ -347,17 +347,17 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	a.steps(10)
 	f, err = FindFiles(base, "")
 	require.NoError(a, err)
-	if later, err := f.LogAfter(last); later != a.files("log")[1] || err != nil {
-		t.Errorf("LogAfter = %q, %v; want the second log", later, err)
+	if later, err := f.LogStartingAfter(last); later != a.files("log")[1] || err != nil {
+		t.Errorf("LogStartingAfter = %q, %v; want the second log", later, err)
 	}
 	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
-	if _, err = FindFiles(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
-		t.Errorf("got %v; want an ErrUnusable that mentions 'currentEpoch'", err)
+	if _, err = FindFiles(base, ""); !errors.Is(err, ErrCannotImport) || !strings.Contains(err.Error(), "currentEpoch") {
+		t.Errorf("got %v; want an ErrCannotImport that mentions 'currentEpoch'", err)
 	}
 	require.NoError(a, os.Remove(filepath.Join(a.dir, "currentEpoch")))
 	require.NoError(a, os.Mkdir(filepath.Join(a.dir, "log.5"), 0o700))
-	if _, _, err := a.load(); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "log.5") {
-		t.Errorf("got %v; want an ErrUnusable that mentions 'log.5'", err)
+	if _, _, err := a.load(); !errors.Is(err, ErrCannotImport) || !strings.Contains(err.Error(), "log.5") {
+		t.Errorf("got %v; want an ErrCannotImport that mentions 'log.5'", err)
 	}
 }
 

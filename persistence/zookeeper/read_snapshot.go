@@ -8,8 +8,8 @@ import (
 
 // SnapshotInfo describes a snapshot that was read without logs.
 type SnapshotInfo struct {
-	Zxid  wire.Zxid // the last transaction that the snapshot may contain; 0 if the snapshot does not record it
-	Exact bool      // the snapshot's digest shows that it is exactly the tree at Zxid
+	Zxid             wire.Zxid // the last transaction that the snapshot may contain; 0 if the snapshot does not record it
+	ConsistentAtZxid bool      // the snapshot's digest shows that it is exactly the tree at Zxid
 }
 
 // ReadSnapshot reads one snapshot into an empty tree, up to its end.

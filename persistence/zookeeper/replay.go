@@ -15,16 +15,16 @@ type Tree interface {
 	Insert(path string, z *schema.Znode) bool
 	// Replace changes an existing znode.
 	Replace(path string, z *schema.Znode)
-	// Remove removes a znode and all znodes below it, and calls the callback for each removed znode.
-	Remove(path string, gone func(path string, z *schema.Znode))
+	// RemoveSubtree removes a znode and all znodes below it, and calls the callback for each removed znode.
+	RemoveSubtree(path string, gone func(path string, z *schema.Znode))
 	// OpenSession adds a session, or changes its timeout, which is in milliseconds.
 	OpenSession(id wire.SessionID, timeout int32)
-	// Close removes a session, but not its ephemerals.
-	Close(id wire.SessionID)
+	// CloseSession removes a session, but not its ephemerals.
+	CloseSession(id wire.SessionID)
 	// Ephemerals lists the ephemerals of a session, which need not exist any more.
 	Ephemerals(id wire.SessionID) []string
-	// MissingOwners lists the sessions that have ephemerals, but do not exist.
-	MissingOwners() []wire.SessionID
+	// MissingEphemeralOwners lists the sessions that have ephemerals, but do not exist.
+	MissingEphemeralOwners() []wire.SessionID
 }
 
 // replay applies transactions to a tree idempotently. The tree may already contain their effects, because ZooKeeper's
@@ -74,7 +74,7 @@ func (r *replay) apply(t *Txn) {
 			r.delete(t.Ops[i].Path, t.Zxid)
 		}
 		r.removeEphemerals(t.Session, t.Zxid)
-		r.tree.Close(t.Session)
+		r.tree.CloseSession(t.Session)
 	default:
 		for i := range t.Ops {
 			r.do(&t.Ops[i], t)
@@ -151,7 +151,7 @@ func (r *replay) create(op *Op, t *Txn) {
 		return
 	}
 	z := &schema.Znode{Data: op.Data, ACL: r.acl(op.Path, op.ACL), Czxid: t.Zxid, Mzxid: t.Zxid, Pzxid: t.Zxid, Ctime: t.Time, Mtime: t.Time}
-	z.Kind, z.Owner = kindOf(op.EphemeralOwner)
+	z.Kind, z.OwnerOrTTL = kindOf(op.EphemeralOwner)
 	r.insert(op.Path, z)
 }
 
@@ -165,7 +165,7 @@ func (r *replay) delete(path string, at wire.Zxid) {
 		r.change(parentPath, parent, func(next *schema.Znode) { next.Pzxid = at })
 	}
 	if r.tree.Lookup(path) != nil {
-		r.tree.Remove(path, r.gone)
+		r.tree.RemoveSubtree(path, r.gone)
 	}
 }
 

@@ -108,7 +108,7 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 	z.Version, z.ChildrenCreated, z.Aversion = d.Int32(), d.Int32(), d.Int32()
 	owner := d.Int64()
 	z.Pzxid = wire.Zxid(d.Int64())
-	z.Kind, z.Owner = kindOf(owner)
+	z.Kind, z.OwnerOrTTL = kindOf(owner)
 	path = rooted(path)
 	if path != "/" && (path[0] != '/' || strings.HasSuffix(path, "/") || strings.Contains(path, "//")) {
 		s.err = fmt.Errorf("a znode has the path %.100q", path)

@@ -32,7 +32,7 @@ func (t *plainTree) Insert(path string, z *schema.Znode) bool {
 		return false
 	}
 	t.nodes[path] = z
-	if id := wire.SessionID(z.Owner); z.Kind == wire.Ephemeral {
+	if id := wire.SessionID(z.OwnerOrTTL); z.Kind == wire.Ephemeral {
 		if t.owned[id] == nil {
 			t.owned[id] = make(map[string]bool)
 		}
@@ -43,14 +43,14 @@ func (t *plainTree) Insert(path string, z *schema.Znode) bool {
 
 func (t *plainTree) Replace(path string, z *schema.Znode) { t.nodes[path] = z }
 
-func (t *plainTree) Remove(path string, gone func(string, *schema.Znode)) {
+func (t *plainTree) RemoveSubtree(path string, gone func(string, *schema.Znode)) {
 	for p, z := range t.nodes {
 		if p == path || strings.HasPrefix(p, path+"/") {
 			gone(p, z)
 			delete(t.nodes, p)
-			if owned := t.owned[wire.SessionID(z.Owner)]; z.Kind == wire.Ephemeral {
+			if owned := t.owned[wire.SessionID(z.OwnerOrTTL)]; z.Kind == wire.Ephemeral {
 				if delete(owned, p); len(owned) == 0 {
-					delete(t.owned, wire.SessionID(z.Owner))
+					delete(t.owned, wire.SessionID(z.OwnerOrTTL))
 				}
 			}
 		}
@@ -58,13 +58,13 @@ func (t *plainTree) Remove(path string, gone func(string, *schema.Znode)) {
 }
 
 func (t *plainTree) OpenSession(id wire.SessionID, timeout int32) { t.sessions[id] = timeout }
-func (t *plainTree) Close(id wire.SessionID)                      { delete(t.sessions, id) }
+func (t *plainTree) CloseSession(id wire.SessionID)               { delete(t.sessions, id) }
 
 func (t *plainTree) Ephemerals(id wire.SessionID) []string {
 	return slices.Sorted(maps.Keys(t.owned[id]))
 }
 
-func (t *plainTree) MissingOwners() (missing []wire.SessionID) {
+func (t *plainTree) MissingEphemeralOwners() (missing []wire.SessionID) {
 	for id := range t.owned {
 		if _, there := t.sessions[id]; !there {
 			missing = append(missing, id)

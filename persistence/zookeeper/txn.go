@@ -143,7 +143,7 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.Container})
 	case wire.OpCreateTTL:
 		op.Data, op.ACL, op.Version = bytes.Clone(d.Buffer()), decodeACL(d), d.Int32()
-		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.TTL, Owner: d.Int64()})
+		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.TTL, OwnerOrTTL: d.Int64()})
 	case wire.OpDelete, wire.OpDeleteContainer:
 		op.Kind = Delete
 	case wire.OpSetData, wire.OpReconfig:

@@ -22,14 +22,14 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 		d.Int64() // session, cxid, zxid, time and type have 32 bytes together
 	}
 	r := relay{&peermsg.ApacheTxn{Digest: t.Digest, HasDigest: t.HasDigest}}
-	r.Record = schema.Record{Zxid: t.Zxid, ClusterVersion: schema.ClusterVersionRelayed, Op: t.Type, Time: t.Time, Session: t.Session, Cxid: t.Cxid,
-		Flags: schema.FlagSkipACL | schema.FlagExtendedTypes | schema.FlagRelayed}
+	r.Record = schema.Record{Zxid: t.Zxid, ClusterVersion: schema.ClusterVersionOfMigratedTxns, Op: t.Type, Time: t.Time, Session: t.Session, Cxid: t.Cxid,
+		Flags: schema.FlagSkipACL | schema.FlagExtendedTypes | schema.FlagFromZooKeeper}
 	switch t.Type {
 	case wire.OpError:
 		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
 	case wire.OpReconfig: // the tree does not change: the Troupe ensemble has its own membership
 		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}})
-		r.Servers = members(t.Ops[0].Data)
+		r.ReconfigMembers = members(t.Ops[0].Data)
 	case wire.OpMulti:
 		err = r.multi(d)
 	case wire.OpCreateSession:
@@ -125,11 +125,11 @@ func members(config []byte) (ids []wire.ServerID) {
 	return ids
 }
 
-// NextConfig returns the content of /zookeeper/config after Troupe has taken over from Apache ZooKeeper. It has only a
+// ConfigAfterMigration returns the content of /zookeeper/config after Troupe has taken over from Apache ZooKeeper. It has only a
 // version, which exceeds both the given zxid and the old content's version, so that clients which track the
 // configuration do not return to the old servers. Servers that copy the tree at different zxids pass zxid 0, since all
 // must get the same content.
-func NextConfig(old []byte, last wire.Zxid) []byte {
+func ConfigAfterMigration(old []byte, last wire.Zxid) []byte {
 	version := uint64(last)
 	for line := range bytes.Lines(old) {
 		if digits, ok := bytes.CutPrefix(bytes.TrimSpace(line), []byte("version=")); ok {

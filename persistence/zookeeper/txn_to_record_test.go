@@ -107,8 +107,8 @@ func show(t *testing.T, r *peermsg.ApacheTxn) string {
 	if r.Op == wire.OpError {
 		f, err := schema.DecodeFailedWrite(r.Body)
 		s := fmt.Sprintf("%v %v", r.Op, f)
-		if err != nil || r.Servers != nil {
-			s += fmt.Sprint(r.Servers)
+		if err != nil || r.ReconfigMembers != nil {
+			s += fmt.Sprint(r.ReconfigMembers)
 		}
 		return s
 	}
@@ -173,7 +173,7 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 		t.Fatalf("packet = %+v, %v; want INFORM", p, err)
 	}
 	for range 2 { // applying the same transaction twice must change nothing
-		if err := state.Add(p.Data); err != nil {
+		if err := state.ApplyTxn(p.Data); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -197,7 +197,7 @@ func TestNextConfig_RaisesVersion(t *testing.T) {
 		{"server.1=a:1:2:participant\nversion=1f", 0x2f, "version=30"},
 		{"version=?", 0, "version=1"},
 	} {
-		if got := string(NextConfig([]byte(c.old), c.last)); got != c.want {
+		if got := string(ConfigAfterMigration([]byte(c.old), c.last)); got != c.want {
 			t.Errorf("%q after %v: got %q, want %q", c.old, c.last, got, c.want)
 		}
 	}

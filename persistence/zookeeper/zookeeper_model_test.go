@@ -211,12 +211,12 @@ func (a *apache) create() (wire.OpCode, wire.SessionID, []byte) {
 		z.Kind = wire.Container
 		e.Int32(p.ChildrenCreated)
 	case wire.OpCreateTTL:
-		z.Kind, z.Owner = wire.TTL, 1+a.rand.Int64N(1e9)
+		z.Kind, z.OwnerOrTTL = wire.TTL, 1+a.rand.Int64N(1e9)
 		e.Int32(p.ChildrenCreated)
-		e.Int64(z.Owner)
+		e.Int64(z.OwnerOrTTL)
 	default:
 		if a.rand.IntN(2) == 0 {
-			z.Kind, z.Owner = wire.Ephemeral, int64(session)
+			z.Kind, z.OwnerOrTTL = wire.Ephemeral, int64(session)
 		}
 		e.Bool(z.Kind == wire.Ephemeral)
 		e.Int32(p.ChildrenCreated)
@@ -226,7 +226,7 @@ func (a *apache) create() (wire.OpCode, wire.SessionID, []byte) {
 }
 
 func (a *apache) remove(path string) {
-	a.tree.Remove(path, func(string, *schema.Znode) {})
+	a.tree.RemoveSubtree(path, func(string, *schema.Znode) {})
 	parent, _ := wire.SplitPath(path)
 	p := *a.tree.nodes[parent]
 	p.Pzxid = a.last
@@ -308,7 +308,7 @@ func (a *apache) close() {
 	for _, path := range owned {
 		a.remove(path)
 	}
-	a.tree.Close(id)
+	a.tree.CloseSession(id)
 	e := wire.NewEncoder(nil)
 	if !a.old {
 		e.Strings(owned)

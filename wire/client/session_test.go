@@ -317,9 +317,9 @@ func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	}()
 	t.Cleanup(func() { l.Close() })
 	s := mustOpen(t, Options{Servers: []string{l.Addr().String()}, RetryPause: time.Millisecond}, nil)
-	passed := wait.Clock(t)
+	passed := wait.Stopwatch(t)
 	for n := range attempts {
-		if wait.For(t, tried); passed() > 4*time.Second {
+		if wait.Receive(t, tried); passed() > 4*time.Second {
 			t.Fatalf("made only %d connection attempts in 4s; last failure: %v", n, s.Failure())
 		}
 	}

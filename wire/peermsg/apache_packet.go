@@ -61,6 +61,6 @@ type ApacheTxn struct {
 	schema.Record
 	Digest    uint64
 	HasDigest bool // the leader has sent a digest with the transaction
-	// Servers are the members after a reconfiguration.
-	Servers []wire.ServerID
+	// ReconfigMembers are the members after a reconfiguration.
+	ReconfigMembers []wire.ServerID
 }

@@ -149,14 +149,14 @@ func (m *Notification) code(c *coder) {
 }
 
 func (m *FollowerInfo) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	c.bool(&m.Voter)
 	c.bool(&m.NeedSnapshot)
 	number(c, &m.AcceptedEpoch)
 	c.logPosition(&m.LogPosition)
 	c.text(&m.ClusterID)
 	number(c, &m.CommittedZxid)
-	list(c, &m.EpochEnds, 1, func(z *wire.Zxid) { number(c, z) })
+	list(c, &m.LastZxidPerEpoch, 1, func(z *wire.Zxid) { number(c, z) })
 	list(c, &m.AttachedSessions, 3, func(a *AttachedSession) {
 		signed(c, &a.Session)
 		number(c, &a.Generation)
@@ -164,54 +164,62 @@ func (m *FollowerInfo) code(c *coder) {
 	})
 }
 
-func (m *NewEpoch) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch) }
+func (m *NewEpoch) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Epoch) }
 
 func (m *AckEpoch) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.Epoch)
 	c.bool(&m.NewlyAccepted)
 	c.logPosition(&m.LogPosition)
 }
 
-func (m *Truncate) code(c *coder)  { number(c, &m.JoinID); number(c, &m.After) }
-func (m *NewLeader) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch); c.text(&m.ClusterID) }
+func (m *Truncate) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.After) }
+func (m *NewLeader) code(c *coder) {
+	number(c, &m.JoinAttemptID)
+	number(c, &m.Epoch)
+	c.text(&m.ClusterID)
+}
 func (m *AckNewLeader) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.Zxid)
 	c.bool(&m.LogIntact)
 }
-func (m *UpToDate) code(c *coder) { number(c, &m.JoinID); number(c, &m.Committed) }
-func (m *Leave) code(c *coder)    { number(c, &m.JoinID); c.text(&m.Reason) }
+func (m *UpToDate) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Committed) }
+func (m *Leave) code(c *coder)    { number(c, &m.JoinAttemptID); c.text(&m.Reason) }
 
 func (m *Propose) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.Committed)
 	c.entries(&m.Entries)
 }
 
-func (m *Ack) code(c *coder)              { number(c, &m.JoinID); number(c, &m.Zxid) }
-func (m *ObserverAck) code(c *coder)      { number(c, &m.JoinID); number(c, &m.Zxid) }
-func (m *Commit) code(c *coder)           { number(c, &m.JoinID); number(c, &m.Zxid) }
-func (m *QuorumCommit) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Zxid) }
-func (m *PauseWrites) code(c *coder)      { number(c, &m.JoinID) }
-func (m *PauseWritesAck) code(c *coder)   { number(c, &m.JoinID) }
-func (m *ApplyLatency) code(c *coder)     { number(c, &m.Nanos) }
-func (m *VerifyLeader) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Round) }
-func (m *VerifyLeaderAck) code(c *coder)  { number(c, &m.JoinID); number(c, &m.Round) }
-func (m *EpochRollover) code(c *coder)    { number(c, &m.JoinID); number(c, &m.Epoch) }
-func (m *AckEpochRollover) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch); c.bool(&m.OK) }
-func (m *DigestRequest) code(c *coder)    { number(c, &m.JoinID); number(c, &m.Zxid) }
-func (m *Digest) code(c *coder)           { number(c, &m.JoinID); number(c, &m.Zxid); number(c, &m.Value) }
+func (m *Ack) code(c *coder)             { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
+func (m *ObserverAck) code(c *coder)     { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
+func (m *Commit) code(c *coder)          { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
+func (m *QuorumCommit) code(c *coder)    { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
+func (m *PauseWrites) code(c *coder)     { number(c, &m.JoinAttemptID) }
+func (m *PauseWritesAck) code(c *coder)  { number(c, &m.JoinAttemptID) }
+func (m *ApplyLatency) code(c *coder)    { number(c, &m.Nanos) }
+func (m *VerifyLeader) code(c *coder)    { number(c, &m.JoinAttemptID); number(c, &m.Round) }
+func (m *VerifyLeaderAck) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Round) }
+func (m *EpochRollover) code(c *coder)   { number(c, &m.JoinAttemptID); number(c, &m.Epoch) }
+func (m *AckEpochRollover) code(c *coder) {
+	number(c, &m.JoinAttemptID)
+	number(c, &m.Epoch)
+	c.bool(&m.OK)
+}
+func (m *DigestRequest) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
+func (m *Digest) code(c *coder)        { number(c, &m.JoinAttemptID); number(c, &m.Zxid); number(c, &m.Value) }
 
 func (m *DigestMismatch) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.Zxid)
 	number(c, &m.Value)
 	c.bool(&m.NoQuorum)
 }
 
 func (m *ProgressReport) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	list(c, &m.Learners, 5, func(s *LearnerProgress) {
 		c.server(&s.Server)
 		c.bool(&s.Serving)
@@ -222,31 +230,31 @@ func (m *ProgressReport) code(c *coder) {
 }
 
 func (m *MemoryReport) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.UsedPercent)
 	c.bool(&m.Full)
 }
 
 func (m *TenureHistory) code(c *coder) {
-	number(c, &m.JoinID)
-	list(c, &m.History, 2, func(t *Tenure) { number(c, &t.First); number(c, &t.Number) })
+	number(c, &m.JoinAttemptID)
+	list(c, &m.EpochHistory, 2, func(t *LeaderTenure) { number(c, &t.First); number(c, &t.Number) })
 }
 
 func (m *LogDiverged) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.LearnerZxid)
 	number(c, &m.LeaderZxid)
 }
 
-func (m *TransferLeadership) code(c *coder) { number(c, &m.JoinID); c.server(&m.Server) }
+func (m *TransferLeadership) code(c *coder) { number(c, &m.JoinAttemptID); c.server(&m.Server) }
 
 func (m *SubmitRequest) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	list(c, &m.Requests, schema.RecordFieldCount, func(r *schema.Record) { c.record(r) })
 }
 
 func (m *OpenSessionRequest) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.RequestID)
 	signed(c, &m.Session)
 	signed(c, &m.Timeout)
@@ -254,37 +262,41 @@ func (m *OpenSessionRequest) code(c *coder) {
 }
 
 func (m *OpenSessionReply) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.RequestID)
 	signed(c, &m.Session)
 	number(c, &m.Generation)
 	c.bool(&m.IsNew)
 }
 
-func (m *SyncRequest) code(c *coder) { number(c, &m.JoinID); number(c, &m.RequestID) }
+func (m *SyncRequest) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.RequestID) }
 func (m *SyncReply) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.RequestID)
 	number(c, &m.Zxid)
 }
 
 func (m *TouchSessions) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	list(c, &m.Sessions, 1, func(s *wire.SessionID) { signed(c, s) })
 }
 
 func (m *SessionMovedNotice) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	signed(c, &m.Session)
 	number(c, &m.Generation)
 }
 
 func (m *SnapshotBegin) code(c *coder) {
-	number(c, &m.JoinID)
+	number(c, &m.JoinAttemptID)
 	number(c, &m.Zxid)
 	number(c, &m.Digest)
 	number(c, &m.Bytes)
 }
 
-func (m *SnapshotChunk) code(c *coder)  { number(c, &m.JoinID); c.bool(&m.Last); c.bytes(&m.Data) }
-func (m *SnapshotCredit) code(c *coder) { number(c, &m.JoinID) }
+func (m *SnapshotChunk) code(c *coder) {
+	number(c, &m.JoinAttemptID)
+	c.bool(&m.Last)
+	c.bytes(&m.Data)
+}
+func (m *SnapshotCredit) code(c *coder) { number(c, &m.JoinAttemptID) }

@@ -11,8 +11,8 @@ import (
 // MaxHelloBytes is the maximum size of an encoded Hello, in bytes.
 const MaxHelloBytes = 64 << 10
 
-// maxEnsemble is the maximum length of a cluster id.
-const maxEnsemble = 255
+// maxClusterIDBytes is the maximum length of a cluster id.
+const maxClusterIDBytes = 255
 
 // VersionRange is a range of versions that a server can read and write. Both ends are included.
 type VersionRange struct{ Low, High uint8 }
@@ -53,15 +53,15 @@ type Hello struct {
 	// neither send nor read this and the following fields.
 	Address       string
 	ConfigVersion uint64 // version of the membership that Members come from; 0 for that of zoo.cfg
-	// Groups has the voters' groups and weights, as in /zookeeper/config; "" if there are none. For peers up to commit
-	// 33d0d4a, which do not send it, it is GroupsUnknown.
-	Groups string
-	// Settings has the configuration keys that must be equal on all servers, and the address of the admin server.
+	// QuorumGroups has the voters' groups and weights, as in /zookeeper/config; "" if there are none. For peers up to commit
+	// 33d0d4a, which do not send it, it is QuorumGroupsUnknown.
+	QuorumGroups string
+	// SharedSettings has the configuration keys that must be equal on all servers, and the address of the admin server.
 	// Releases of cluster version 5 and before do not send it.
-	Settings []Setting
-	// Imported reports that the server's data were imported from a backup or from Apache ZooKeeper, and that nothing
+	SharedSettings []Setting
+	// DataImported reports that the server's data were imported from a backup or from Apache ZooKeeper, and that nothing
 	// has been logged since.
-	Imported bool
+	DataImported bool
 	// StoredData summarizes the data on the server's disk. Releases of cluster version 5 and before do not send it.
 	StoredData DataSummary
 	// Leaderless reports that the server has no leader, and so serves no clients. Releases of cluster version 5 and
@@ -71,9 +71,9 @@ type Hello struct {
 	Restore RestorePoint
 	// StaticMembership reports that the server's configuration has server.N lines.
 	StaticMembership bool
-	// Lineage describes the server's history, for split brain detection. It is nil if the peer supports only cluster
+	// SplitBrainInfo describes the server's history, for split brain detection. It is nil if the peer supports only cluster
 	// version 6 or lower.
-	Lineage *Lineage
+	SplitBrainInfo *SplitBrainInfo
 }
 
 // RestorePoint identifies a state that was restored from a backup. The zero value means that there was no restore, or that the server
@@ -103,19 +103,19 @@ func (h *Hello) DataClusterID() (ensemble string, ok bool) {
 // Setting is a key of a server's configuration, with its value as text.
 type Setting struct{ Key, Value string }
 
-// GroupsUnknown is the value of Hello.Groups from releases that do not send the field.
-const GroupsUnknown = "?"
+// QuorumGroupsUnknown is the value of Hello.QuorumGroups from releases that do not send the field.
+const QuorumGroupsUnknown = "?"
 
 // These constants describe the encoding of Hello. Its format version never changes: later releases append fields, which
 // earlier ones ignore, so that any two releases can exchange a Hello and report why they are incompatible.
 const (
-	helloFormat  = 1
-	helloFields  = 14              // number of fields in the first release's Hello
-	helloListed  = helloFields + 2 // number of fields since Address and ConfigVersion were added
-	helloGroups  = helloListed + 1 // number of fields since Groups was added
-	helloShared  = helloGroups + 2 // number of fields since Settings and Imported were added
-	helloHolds   = helloShared + 5 // number of fields since StoredData and Leaderless were added
-	helloRestore = helloHolds + 4  // number of fields since Restore, StaticMembership and Lineage were added
+	helloFormat         = 1
+	helloFields         = 14                      // number of fields in the first release's Hello
+	helloWithAddress    = helloFields + 2         // number of fields since Address and ConfigVersion were added
+	helloGroups         = helloWithAddress + 1    // number of fields since QuorumGroups was added
+	helloWithSettings   = helloGroups + 2         // number of fields since SharedSettings and DataImported were added
+	helloWithStoredData = helloWithSettings + 5   // number of fields since StoredData and Leaderless were added
+	helloRestore        = helloWithStoredData + 4 // number of fields since Restore, StaticMembership and SplitBrainInfo were added
 )
 
 // PackHello appends a packed Hello to dst.
@@ -139,13 +139,13 @@ func (p *Packer) PackHello(dst []byte, h *Hello) []byte {
 	p.w.Uint(h.EchoedNonce)
 	p.w.String(h.Address)
 	p.w.Uint(h.ConfigVersion)
-	p.w.String(h.Groups)
-	p.w.Array(2 * len(h.Settings))
-	for _, s := range h.Settings {
+	p.w.String(h.QuorumGroups)
+	p.w.Array(2 * len(h.SharedSettings))
+	for _, s := range h.SharedSettings {
 		p.w.String(s.Key)
 		p.w.String(s.Value)
 	}
-	p.w.Uint(flag(h.Imported))
+	p.w.Uint(flag(h.DataImported))
 	p.w.String(h.StoredData.ClusterID)
 	p.w.Uint(uint64(h.StoredData.LastZxid))
 	p.w.Uint(h.StoredData.Znodes)
@@ -154,7 +154,7 @@ func (p *Packer) PackHello(dst []byte, h *Hello) []byte {
 	p.w.String(h.Restore.ID)
 	p.w.Uint(uint64(h.Restore.Time))
 	p.w.Uint(flag(h.StaticMembership))
-	p.w.String(h.Lineage.pack())
+	p.w.String(h.SplitBrainInfo.pack())
 	return p.w.End()
 }
 
@@ -176,7 +176,7 @@ func UnpackHello(b []byte) (Hello, error) {
 		u.Fail(fmt.Errorf("format %d with %d elements", format, n))
 	}
 	h := Hello{Server: unpackServerID(u.Uint64()), ProcessID: u.Uint64(), ClusterID: u.String()}
-	if len(h.ClusterID) > maxEnsemble {
+	if len(h.ClusterID) > maxClusterIDBytes {
 		u.Fail(errors.New("the ensemble's id is too long"))
 	}
 	h.Members = readMembers(u)
@@ -184,28 +184,28 @@ func UnpackHello(b []byte) (Hello, error) {
 		*v = VersionRange{uint8(u.Uint(255)), uint8(u.Uint(255))}
 	}
 	h.MaxMessageBytes, h.Nonce, h.EchoedNonce = u.Uint64(), u.Uint64(), u.Uint64()
-	if n >= helloListed {
+	if n >= helloWithAddress {
 		h.Address, h.ConfigVersion = u.String(), u.Uint64()
 	}
-	if h.Groups = GroupsUnknown; n >= helloGroups {
-		h.Groups = u.String()
+	if h.QuorumGroups = QuorumGroupsUnknown; n >= helloGroups {
+		h.QuorumGroups = u.String()
 	}
-	if n >= helloShared {
-		h.Settings, h.Imported = readSettings(u), u.Uint(1) == 1
+	if n >= helloWithSettings {
+		h.SharedSettings, h.DataImported = readSettings(u), u.Uint(1) == 1
 	}
-	if n >= helloHolds {
+	if n >= helloWithStoredData {
 		h.StoredData = DataSummary{ClusterID: u.String(), LastZxid: wire.Zxid(u.Uint64()), Znodes: u.Uint64(), LastWriteTime: int64(u.Uint64())}
 		h.Leaderless = u.Uint(1) == 1
 	}
 	if n >= helloRestore {
 		h.Restore, h.StaticMembership = RestorePoint{u.String(), int64(u.Uint64())}, u.Uint(1) == 1
-		h.Lineage = readLineage(u)
+		h.SplitBrainInfo = readLineage(u)
 	}
-	if len(h.StoredData.ClusterID) > maxEnsemble {
+	if len(h.StoredData.ClusterID) > maxClusterIDBytes {
 		u.Fail(errors.New("the id of the ensemble that its data are of is too long"))
 	}
 	err := u.Err()
-	if n == helloFields || n == helloListed || n == helloGroups || n == helloShared || n == helloHolds || n == helloRestore {
+	if n == helloFields || n == helloWithAddress || n == helloGroups || n == helloWithSettings || n == helloWithStoredData || n == helloRestore {
 		err = u.End()
 	}
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 
 func sampleHello() Hello {
 	return Hello{Server: 3, ProcessID: 1 << 63, ClusterID: "e-1", Members: []Member{{1, true}, {2, true}, {254, false}},
-		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255}, MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, Groups: "group.1=1:2\n",
-		Settings: []Setting{{"a", "b"}, {"c", ""}}, Imported: true,
+		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255}, MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, QuorumGroups: "group.1=1:2\n",
+		SharedSettings: []Setting{{"a", "b"}, {"c", ""}}, DataImported: true,
 		StoredData: DataSummary{"e-2", 1<<33 + 5, 6, 1 << 41}, Leaderless: true, Restore: RestorePoint{"r-1", 1 << 40}, StaticMembership: true,
-		Lineage: &Lineage{Server: 3, ClusterID: "e-1", History: History{{1, 1<<64 - 1}}, Members: []string{"a:1"}}}
+		SplitBrainInfo: &SplitBrainInfo{Server: 3, ClusterID: "e-1", EpochHistory: EpochHistory{{1, 1<<64 - 1}}, Members: []string{"a:1"}}}
 }
 
 func TestHello_RoundTrip(t *testing.T) {
@@ -41,23 +41,23 @@ func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 // Earlier releases send a Hello without the last fields, which must still be decoded.
 func TestHello_DecodesEarlierReleases(t *testing.T) {
 	h := sampleHello()
-	h.Groups, h.Settings, h.Imported, h.StoredData, h.Leaderless = "", nil, false, DataSummary{}, false
-	h.Restore, h.StaticMembership, h.Lineage = RestorePoint{}, false, nil
+	h.QuorumGroups, h.SharedSettings, h.DataImported, h.StoredData, h.Leaderless = "", nil, false, DataSummary{}, false
+	h.Restore, h.StaticMembership, h.SplitBrainInfo = RestorePoint{}, false, nil
 	b := NewPacker().PackHello(nil, &h)
-	b = b[:len(b)-4] // drop the fields Restore, StaticMembership and Lineage
-	b[2] = helloHolds
+	b = b[:len(b)-4] // drop the fields Restore, StaticMembership and SplitBrainInfo
+	b[2] = helloWithStoredData
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
 	b = b[:len(b)-5] // drop StoredData and Leaderless, encoded as an empty string and four zeros
-	b[2] = helloShared
+	b[2] = helloWithSettings
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
-	b = b[:len(b)-3] // drop Groups, Settings and Imported, encoded in one byte each
-	b[2] = helloListed
+	b = b[:len(b)-3] // drop QuorumGroups, SharedSettings and DataImported, encoded in one byte each
+	b[2] = helloWithAddress
 	got, err := UnpackHello(b)
-	if h.Groups = GroupsUnknown; err != nil || !reflect.DeepEqual(got, h) {
+	if h.QuorumGroups = QuorumGroupsUnknown; err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
 }
@@ -72,7 +72,7 @@ func TestHello_RejectsMalformedInput(t *testing.T) {
 		}
 	}
 	long := sampleHello()
-	long.ClusterID = strings.Repeat("e", maxEnsemble+1)
+	long.ClusterID = strings.Repeat("e", maxClusterIDBytes+1)
 	for name, bad := range map[string][]byte{
 		"more":          append(bytes.Clone(b), 0),
 		"huge":          make([]byte, MaxHelloBytes+1),

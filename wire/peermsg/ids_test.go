@@ -17,7 +17,7 @@ func TestServerID_RoundTrip(t *testing.T) {
 	p := NewPacker()
 	for _, id := range append(wideIDs, wire.Nobody, 1, 254) {
 		told := &Notification{State: Following, Leader: id}
-		if got, err := UnpackPeer(p.PackPeer(nil, told)); err != nil || !reflect.DeepEqual(got, told) {
+		if got, err := UnpackMessage(p.PackMessage(nil, told)); err != nil || !reflect.DeepEqual(got, told) {
 			t.Errorf("%+v came back as %+v, %v", told, got, err)
 		}
 		h := Hello{Server: id, Members: []Member{{id, true}, {3, false}}}
@@ -34,13 +34,13 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 		wire.Nobody: "010101000203000001", 1: "010101010203000001", 254: "010101ccfe0203000001",
 	} {
 		n := &Notification{State: Following, Voter: true, Leader: leader, LogPosition: LogPosition{CurrentEpoch: 2, LastZxid: 3}, Electable: true}
-		if got := hex.EncodeToString(p.PackPeer(nil, n)); got != packed {
+		if got := hex.EncodeToString(p.PackMessage(nil, n)); got != packed {
 			t.Errorf("leader %d: %s, want %s", leader, got, packed)
 		}
 	}
 	first, _ := hex.DecodeString("9e01ccfe05a165960101cc8000ccfe01010101010101090708")
 	h := Hello{Server: 254, ProcessID: 5, ClusterID: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
-		LinkVersions: VersionRange{1, 1}, RecordVersions: VersionRange{1, 1}, ClusterVersions: VersionRange{1, 1}, MaxMessageBytes: 9, Nonce: 7, EchoedNonce: 8, Groups: GroupsUnknown}
+		LinkVersions: VersionRange{1, 1}, RecordVersions: VersionRange{1, 1}, ClusterVersions: VersionRange{1, 1}, MaxMessageBytes: 9, Nonce: 7, EchoedNonce: 8, QuorumGroups: QuorumGroupsUnknown}
 	if got := p.PackHello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
 		t.Errorf("the packed hello %x does not contain the released encoding %x", got, first[1:])
 	}
@@ -57,18 +57,18 @@ func TestJoinID_DiffersWhenTwoServersTryToFollowEachOther(t *testing.T) {
 			if a == b {
 				continue
 			}
-			first := NewJoinID(a, b, 1<<40)
-			if !first.MatchesDirection(a, b) || first.MatchesDirection(b, a) {
+			first := NewJoinAttemptID(a, b, 1<<40)
+			if !first.IsForLearnerAndLeader(a, b) || first.IsForLearnerAndLeader(b, a) {
 				t.Errorf("join id %#x does not identify the pair of servers %d and %d", first, a, b)
 			}
 			for _, c := range all {
-				if later := NewJoinID(a, c, first+1<<8); later <= first {
+				if later := NewJoinAttemptID(a, c, first+1<<8); later <= first {
 					t.Errorf("join id %#x was followed by %#x, want a higher one", first, later)
 				}
 			}
 		}
 	}
-	if got := NewJoinID(254, 3, 1<<40+7); got != 1<<40+254 {
+	if got := NewJoinAttemptID(254, 3, 1<<40+7); got != 1<<40+254 {
 		t.Errorf("join id = %#x, want 0x100000000fe", got)
 	}
 }

@@ -32,21 +32,21 @@ func (s PeerState) String() string {
 	return [...]string{"looking", "following", "leading", "observing"}[s&3]
 }
 
-// JoinID identifies one attempt of a learner to join a leader. Every message between the two carries it, so that stale
+// JoinAttemptID identifies one attempt of a learner to join a leader. Every message between the two carries it, so that stale
 // messages of an earlier attempt are dropped.
-type JoinID uint64
+type JoinAttemptID uint64
 
-// NewJoinID returns a JoinID close to n whose last byte also encodes which of the two servers is the learner.
-func NewJoinID(learner, leader wire.ServerID, n JoinID) JoinID {
-	return n&^0xff | JoinID(directionByte(learner, leader))
+// NewJoinAttemptID returns a JoinAttemptID close to n whose last byte also encodes which of the two servers is the learner.
+func NewJoinAttemptID(learner, leader wire.ServerID, n JoinAttemptID) JoinAttemptID {
+	return n&^0xff | JoinAttemptID(directionByte(learner, leader))
 }
 
-// MatchesDirection reports whether the JoinID belongs to this learner joining this leader, rather than to the reverse.
-func (j JoinID) MatchesDirection(learner, leader wire.ServerID) bool {
+// IsForLearnerAndLeader reports whether the JoinAttemptID belongs to this learner joining this leader, rather than to the reverse.
+func (j JoinAttemptID) IsForLearnerAndLeader(learner, leader wire.ServerID) bool {
 	return uint8(j) == directionByte(learner, leader)
 }
 
-// directionByte returns the last byte of a JoinID. It must differ when two servers try to join each other. It is the
+// directionByte returns the last byte of a JoinAttemptID. It must differ when two servers try to join each other. It is the
 // learner's id, inverted in one direction if both ids have the same low byte.
 func directionByte(learner, leader wire.ServerID) uint8 {
 	if uint8(learner) == uint8(leader) && learner > leader {
@@ -100,31 +100,31 @@ type (
 type (
 	// FollowerInfo asks a leader to accept the sender as a learner.
 	FollowerInfo struct {
-		JoinID        JoinID
+		JoinAttemptID JoinAttemptID
 		Voter         bool
 		NeedSnapshot  bool // the learner's tree may be wrong, so it needs a snapshot
 		AcceptedEpoch wire.Epoch
 		LogPosition
 		ClusterID        string            // the cluster id, if the learner's log is intact
 		CommittedZxid    wire.Zxid         // last record that is known to be committed
-		EpochEnds        []wire.Zxid       // last record of each epoch above CommittedZxid, newest first
+		LastZxidPerEpoch []wire.Zxid       // last record of each epoch above CommittedZxid, newest first
 		AttachedSessions []AttachedSession // the sessions that are connected to the learner
 
 		// ClusterVersion is the highest cluster version that the learner supports; 0 means the first. It is not encoded
 		// in this message, but copied from the link's handshake.
 		ClusterVersion uint8
-		// HoldsClusterVersion reports that the learner's configuration forbids raising the cluster version
+		// BlocksAutoFinalize reports that the learner's configuration forbids raising the cluster version
 		// automatically. It is also copied from the link's handshake.
-		HoldsClusterVersion bool
+		BlocksAutoFinalize bool
 	}
 	// NewEpoch asks the learner to accept an epoch.
 	NewEpoch struct {
-		JoinID JoinID
-		Epoch  wire.Epoch
+		JoinAttemptID JoinAttemptID
+		Epoch         wire.Epoch
 	}
 	// AckEpoch promises that the learner will not follow a leader of an earlier epoch.
 	AckEpoch struct {
-		JoinID        JoinID
+		JoinAttemptID JoinAttemptID
 		Epoch         wire.Epoch
 		NewlyAccepted bool // the learner had not accepted this epoch before, so the promise counts towards the quorum
 		LogPosition
@@ -132,31 +132,31 @@ type (
 	// Truncate tells the learner to remove its records after a zxid, because the leader's history lacks them
 	// (ZooKeeper's TRUNC).
 	Truncate struct {
-		JoinID JoinID
-		After  wire.Zxid
+		JoinAttemptID JoinAttemptID
+		After         wire.Zxid
 	}
 	// NewLeader marks the end of synchronization: the records sent before it are the leader's whole history.
 	NewLeader struct {
-		JoinID    JoinID
-		Epoch     wire.Epoch
-		ClusterID string
+		JoinAttemptID JoinAttemptID
+		Epoch         wire.Epoch
+		ClusterID     string
 	}
 	// AckNewLeader confirms that the learner has persisted the new current epoch. A learner that had lost its log sends
 	// it a second time, once it has also persisted that its log is complete again.
 	AckNewLeader struct {
-		JoinID    JoinID
-		Zxid      wire.Zxid // last record that is durable
-		LogIntact bool
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid // last record that is durable
+		LogIntact     bool
 	}
 	// UpToDate allows a learner to serve clients.
 	UpToDate struct {
-		JoinID    JoinID
-		Committed wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Committed     wire.Zxid
 	}
 	// Leave announces that a learner no longer follows this leader. Either side may send it.
 	Leave struct {
-		JoinID JoinID
-		Reason string
+		JoinAttemptID JoinAttemptID
+		Reason        string
 	}
 )
 
@@ -164,96 +164,96 @@ type (
 type (
 	// Propose contains records, in order. Observers get only committed ones.
 	Propose struct {
-		JoinID    JoinID
-		Committed wire.Zxid
-		Entries   []schema.Entry
+		JoinAttemptID JoinAttemptID
+		Committed     wire.Zxid
+		Entries       []schema.Entry
 	}
 	// Ack reports that all records up to Zxid are durable.
 	Ack struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
 	}
 	// ObserverAck acknowledges all records up to Zxid, for flow control only. It does not count towards a quorum.
 	ObserverAck struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
 	}
 	// Commit tells a learner that all records up to Zxid are committed, provided that the learner has them in its own
 	// log.
 	Commit struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
 	}
 	// QuorumCommit reports that a quorum has all records up to Zxid, so that the learner may apply them before they are in
 	// its own log.
 	QuorumCommit struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
 	}
 	// PauseWrites announces that the leader is about to step down, and asks a learner to hold its clients' writes for the
 	// next leader.
-	PauseWrites struct{ JoinID JoinID }
+	PauseWrites struct{ JoinAttemptID JoinAttemptID }
 	// PauseWritesAck answers PauseWrites. It follows the last write that the learner forwards to this leader.
-	PauseWritesAck struct{ JoinID JoinID }
+	PauseWritesAck struct{ JoinAttemptID JoinAttemptID }
 	// ApplyLatency tells the leader how long a learner took to apply a large commit, including the time in its apply
 	// queue. The leader paces large writes by it.
 	ApplyLatency struct{ Nanos uint64 }
 	// VerifyLeader asks a learner whether it still follows this leader, before a sync is answered (Raft's ReadIndex).
 	VerifyLeader struct {
-		JoinID JoinID
-		Round  uint64
+		JoinAttemptID JoinAttemptID
+		Round         uint64
 	}
 	// VerifyLeaderAck confirms that the learner still follows this leader.
 	VerifyLeaderAck struct {
-		JoinID JoinID
-		Round  uint64
+		JoinAttemptID JoinAttemptID
+		Round         uint64
 	}
 	// EpochRollover asks a learner to accept the next epoch under the same leader, before the zxid counter overflows.
 	EpochRollover struct {
-		JoinID JoinID
-		Epoch  wire.Epoch
+		JoinAttemptID JoinAttemptID
+		Epoch         wire.Epoch
 	}
 	// AckEpochRollover confirms that the learner has accepted the next epoch under the same leader.
 	AckEpochRollover struct {
-		JoinID JoinID
-		Epoch  wire.Epoch
-		OK     bool
+		JoinAttemptID JoinAttemptID
+		Epoch         wire.Epoch
+		OK            bool
 	}
 	// DigestRequest asks a learner for the digest of its tree at a zxid.
 	DigestRequest struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
 	}
 	// Digest reports the digest of a learner's tree at the zxid that the leader has asked for.
 	Digest struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
-		Value  uint64
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
+		Value         uint64
 	}
 	// DigestMismatch tells a learner that its tree differs from the quorum's. If no quorum agrees on a digest
 	// (NoQuorum), the learner must stop serving.
 	DigestMismatch struct {
-		JoinID   JoinID
-		Zxid     wire.Zxid
-		Value    uint64 // digest that the quorum has
-		NoQuorum bool
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
+		Value         uint64 // digest that the quorum has
+		NoQuorum      bool
 	}
 	// ProgressReport tells a learner the progress of all learners, for its status and console.
 	ProgressReport struct {
-		JoinID   JoinID
-		Learners []LearnerProgress
+		JoinAttemptID JoinAttemptID
+		Learners      []LearnerProgress
 	}
 	// MemoryReport tells the leader how much of its memory limit a learner uses.
 	MemoryReport struct {
-		JoinID      JoinID
-		UsedPercent uint64
-		Full        bool // the learner cannot take more data
+		JoinAttemptID JoinAttemptID
+		UsedPercent   uint64
+		Full          bool // the learner cannot take more data
 	}
 	// TransferLeadership names the server that should lead next. A voter sends it to the leader, which forwards it to
 	// the other voters. These then abstain from candidacy for a while.
 	TransferLeadership struct {
-		JoinID JoinID
-		Server wire.ServerID
+		JoinAttemptID JoinAttemptID
+		Server        wire.ServerID
 	}
 )
 
@@ -262,13 +262,13 @@ type (
 	// TenureHistory tells which leader produced each epoch of the sender's log. A learner sends it before AckEpoch, and
 	// the leader before its first records.
 	TenureHistory struct {
-		JoinID  JoinID
-		History History
+		JoinAttemptID JoinAttemptID
+		EpochHistory  EpochHistory
 	}
 	// LogDiverged tells a learner that it has committed records, up to LearnerZxid, which the leader's history lacks. A
 	// snapshot of the leader, at LeaderZxid, will replace the learner's data.
 	LogDiverged struct {
-		JoinID                  JoinID
+		JoinAttemptID           JoinAttemptID
 		LearnerZxid, LeaderZxid wire.Zxid
 	}
 )
@@ -277,48 +277,48 @@ type (
 type (
 	// SubmitRequest forwards client writes, in order.
 	SubmitRequest struct {
-		JoinID   JoinID
-		Requests []schema.Record
+		JoinAttemptID JoinAttemptID
+		Requests      []schema.Record
 	}
 	// OpenSessionRequest asks the leader to create a session (Session is 0) or to revalidate one.
 	OpenSessionRequest struct {
-		JoinID    JoinID
-		RequestID uint64
-		Session   wire.SessionID
-		Timeout   int32
-		Password  []byte
+		JoinAttemptID JoinAttemptID
+		RequestID     uint64
+		Session       wire.SessionID
+		Timeout       int32
+		Password      []byte
 	}
 	// OpenSessionReply answers OpenSessionRequest. Session is 0 if the session to resume has expired.
 	OpenSessionReply struct {
-		JoinID     JoinID
-		RequestID  uint64
-		Session    wire.SessionID
-		Generation schema.SessionGeneration
-		IsNew      bool
+		JoinAttemptID JoinAttemptID
+		RequestID     uint64
+		Session       wire.SessionID
+		Generation    schema.SessionGeneration
+		IsNew         bool
 	}
 	// SyncRequest asks for the last zxid that was proposed.
 	SyncRequest struct {
-		JoinID    JoinID
-		RequestID uint64
+		JoinAttemptID JoinAttemptID
+		RequestID     uint64
 	}
 	// SyncReply gives a learner the leader's last proposed zxid, which the learner must apply before it answers a
 	// client's sync.
 	SyncReply struct {
-		JoinID    JoinID
-		RequestID uint64
-		Zxid      wire.Zxid
+		JoinAttemptID JoinAttemptID
+		RequestID     uint64
+		Zxid          wire.Zxid
 	}
 	// TouchSessions lists the sessions whose clients have sent something, so that these do not expire.
 	TouchSessions struct {
-		JoinID   JoinID
-		Sessions []wire.SessionID
+		JoinAttemptID JoinAttemptID
+		Sessions      []wire.SessionID
 	}
 	// SessionMovedNotice tells a server that a session has reconnected to another server. The session's new generation
 	// number fences the old connection.
 	SessionMovedNotice struct {
-		JoinID     JoinID
-		Session    wire.SessionID
-		Generation schema.SessionGeneration
+		JoinAttemptID JoinAttemptID
+		Session       wire.SessionID
+		Generation    schema.SessionGeneration
 	}
 )
 
@@ -326,19 +326,19 @@ type (
 type (
 	// SnapshotBegin announces a snapshot at a zxid.
 	SnapshotBegin struct {
-		JoinID JoinID
-		Zxid   wire.Zxid
-		Digest uint64
-		Bytes  uint64 // approximate size of the snapshot
+		JoinAttemptID JoinAttemptID
+		Zxid          wire.Zxid
+		Digest        uint64
+		Bytes         uint64 // approximate size of the snapshot
 	}
 	// SnapshotChunk carries the next part of a snapshot from the leader to a learner.
 	SnapshotChunk struct {
-		JoinID JoinID
-		Last   bool
-		Data   []byte
+		JoinAttemptID JoinAttemptID
+		Last          bool
+		Data          []byte
 	}
 	// SnapshotCredit allows the leader to send one more chunk.
-	SnapshotCredit struct{ JoinID JoinID }
+	SnapshotCredit struct{ JoinAttemptID JoinAttemptID }
 )
 
 func (*Notification) kind() uint8       { return 1 }
@@ -405,28 +405,28 @@ func newMessage[T any, M interface {
 	return M(new(T))
 }
 
-// PackPeer appends a message to dst.
-func (p *Packer) PackPeer(dst []byte, m PeerMessage) []byte {
+// PackMessage appends a message to dst.
+func (p *Packer) PackMessage(dst []byte, m PeerMessage) []byte {
 	p.w.Reset(slices.Grow(dst, sizeHint(m)))
 	p.w.Uint(uint64(m.kind()))
 	m.code(&coder{p: p})
 	return p.w.End()
 }
 
-// RecordOverhead is the approximate number of bytes that a record takes in a message besides its body.
-const RecordOverhead = 96
+// RecordOverheadBytes is the approximate number of bytes that a record takes in a message besides its body.
+const RecordOverheadBytes = 96
 
 // sizeHint returns the approximate size of an encoded message.
 func sizeHint(m PeerMessage) int {
-	n := RecordOverhead
+	n := RecordOverheadBytes
 	switch m := m.(type) {
 	case *SubmitRequest:
 		for i := range m.Requests {
-			n += len(m.Requests[i].Body) + RecordOverhead
+			n += len(m.Requests[i].Body) + RecordOverheadBytes
 		}
 	case *Propose:
 		for i := range m.Entries {
-			n += len(m.Entries[i].Data) + RecordOverhead
+			n += len(m.Entries[i].Data) + RecordOverheadBytes
 		}
 	case *SnapshotChunk:
 		n += len(m.Data)
@@ -434,8 +434,8 @@ func sizeHint(m PeerMessage) int {
 	return n
 }
 
-// UnpackPeer decodes a message. Its records and entries alias b.
-func UnpackPeer(b []byte) (PeerMessage, error) {
+// UnpackMessage decodes a message. Its records and entries alias b.
+func UnpackMessage(b []byte) (PeerMessage, error) {
 	u := pack.NewReader(b)
 	kind := u.Uint64()
 	var m PeerMessage

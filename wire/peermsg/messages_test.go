@@ -23,7 +23,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 		case *Notification:
 			m.State %= Observing + 1
 		case *FollowerInfo:
-			m.ClusterVersion, m.HoldsClusterVersion = 0, false // these fields are not encoded
+			m.ClusterVersion, m.BlocksAutoFinalize = 0, false // these fields are not encoded
 		}
 		all = append(all, m)
 	}
@@ -67,8 +67,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 		all := everyPeerMessage(rnd)
 		kinds = len(all)
 		for _, m := range all {
-			b := p.PackPeer(nil, m)
-			got, err := UnpackPeer(b)
+			b := p.PackMessage(nil, m)
+			got, err := UnpackMessage(b)
 			if err != nil || !reflect.DeepEqual(got, m) {
 				t.Fatalf("%T: %+v came back as %+v, %v", m, m, got, err)
 			}
@@ -76,11 +76,11 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 				if _, propose := m.(*Propose); propose {
 					break // a Propose has no entry count, so a truncated one may be valid
 				}
-				if _, err := UnpackPeer(b[:n]); err == nil {
+				if _, err := UnpackMessage(b[:n]); err == nil {
 					t.Fatalf("%T truncated to %d of %d bytes was accepted, want an error", m, n, len(b))
 				}
 			}
-			if _, err := UnpackPeer(append(b, 0)); err == nil {
+			if _, err := UnpackMessage(append(b, 0)); err == nil {
 				t.Fatalf("%T with a trailing byte was accepted, want an error", m)
 			}
 		}
@@ -93,9 +93,9 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 // Released servers encode the length of each record in a Propose in four bytes, however short the record is. That must
 // still be decoded.
 func TestPropose_DecodesFourByteLengths(t *testing.T) {
-	head := NewPacker().PackPeer(nil, &Propose{JoinID: 7, Committed: 5})
-	got, err := UnpackPeer(append(head, 6, msgpcode.Bin32, 0, 0, 0, 2, 'a', 'b'))
-	want := &Propose{JoinID: 7, Committed: 5, Entries: []schema.Entry{{Zxid: 6, Data: []byte("ab")}}}
+	head := NewPacker().PackMessage(nil, &Propose{JoinAttemptID: 7, Committed: 5})
+	got, err := UnpackMessage(append(head, 6, msgpcode.Bin32, 0, 0, 0, 2, 'a', 'b'))
+	want := &Propose{JoinAttemptID: 7, Committed: 5, Entries: []schema.Entry{{Zxid: 6, Data: []byte("ab")}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, want)
 	}
@@ -106,15 +106,15 @@ func FuzzUnpackPeer(f *testing.F) {
 	p := NewPacker()
 	for range 3 {
 		for _, m := range everyPeerMessage(rnd) {
-			f.Add(p.PackPeer(nil, m))
+			f.Add(p.PackMessage(nil, m))
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m, err := UnpackPeer(b)
+		m, err := UnpackMessage(b)
 		if err != nil {
 			return
 		}
-		again, err := UnpackPeer(p.PackPeer(nil, m))
+		again, err := UnpackMessage(p.PackMessage(nil, m))
 		if err != nil || !reflect.DeepEqual(again, m) {
 			t.Fatalf("%+v came back as %+v, %v", m, again, err)
 		}

@@ -18,14 +18,14 @@ type NodeInfo struct {
 	EnsembleSize int    `json:"Size"`    // the sender's ensemble.size
 	HasData      bool   `json:"Data"`    // the sender has standalone data, and is not a member yet
 
-	// Imported reports that the server's data come from a backup or from Apache ZooKeeper, so other servers may have
+	// DataImported reports that the server's data come from a backup or from Apache ZooKeeper, so other servers may have
 	// the same data. It is also set if the server will import ZooKeeper's files once it is a member.
-	Imported bool `json:"Imported,omitempty"`
-	// Restore identifies the backup from which the server's data were restored. Imported stays set until a write
+	DataImported bool `json:"Imported,omitempty"`
+	// Restore identifies the backup from which the server's data were restored. DataImported stays set until a write
 	// follows the restored data.
 	Restore RestorePoint `json:"Restore,omitzero"`
-	// SeenDisks has the sorted disk ids of the servers that answered this server's last discovery poll.
-	SeenDisks []string `json:"Sees,omitempty"`
+	// DiscoveredDiskIDs has the sorted disk ids of the servers that answered this server's last discovery poll.
+	DiscoveredDiskIDs []string `json:"Sees,omitempty"`
 	// InitialCluster is the initial membership with which the server has bootstrapped an ensemble, or has promised to:
 	// see package bootstrap.
 	InitialCluster string `json:"Founding,omitempty"`
@@ -38,11 +38,11 @@ type NodeInfo struct {
 	Membership string        `json:"Servers,omitempty"`  // the committed membership, as in /zookeeper/config
 	Leader     string        `json:"Leader,omitempty"`   // the leader's quorum address; "" if there is no leader
 
-	// MovedPeers has the current addresses of the members whose addresses differ from those in the membership.
-	MovedPeers []string `json:"Peers,omitempty"`
+	// ChangedPeerAddresses has the current addresses of the members whose addresses differ from those in the membership.
+	ChangedPeerAddresses []string `json:"Peers,omitempty"`
 
-	// Lineage describes the sender's log history. It is set only in a split brain probe and its response.
-	Lineage *Lineage `json:"Lineage,omitempty"`
+	// SplitBrainInfo describes the sender's log history. It is set only in a split brain probe and its response.
+	SplitBrainInfo *SplitBrainInfo `json:"Lineage,omitempty"`
 
 	// CallerHost is set in a response: the IP address from which the request came.
 	CallerHost string `json:"Seen,omitempty"`
@@ -69,10 +69,10 @@ type MembershipRequest string
 
 // The membership requests. Their values are part of the wire format.
 const (
-	RequestJoin   MembershipRequest = "join"   // add this server
-	RequestLeave  MembershipRequest = "leave"  // remove this server
-	RequestHold   MembershipRequest = "hold"   // pause automatic membership changes
-	RequestResume MembershipRequest = "resume" // resume automatic membership changes
+	RequestJoin            MembershipRequest = "join"   // add this server
+	RequestLeave           MembershipRequest = "leave"  // remove this server
+	RequestPauseAutopilot  MembershipRequest = "hold"   // pause automatic membership changes
+	RequestResumeAutopilot MembershipRequest = "resume" // resume automatic membership changes
 )
 
 // MaxNodeInfoBytes is the maximum size of an encoded NodeInfo, in bytes.

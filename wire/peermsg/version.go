@@ -5,10 +5,10 @@ import "troupe/wire/schema"
 // since maps the kinds of peer messages that commit 838eb4d cannot read to the versions that introduced them.
 var since = map[uint8]uint8{
 	(*ProgressReport)(nil).kind():     5,
-	(*MemoryReport)(nil).kind():       schema.ClusterVersionMemory,
-	(*TenureHistory)(nil).kind():      schema.ClusterVersionHistory,
-	(*LogDiverged)(nil).kind():        schema.ClusterVersionHistory,
-	(*TransferLeadership)(nil).kind(): schema.ClusterVersionTransfer,
+	(*MemoryReport)(nil).kind():       schema.ClusterVersionMemoryAlarm,
+	(*TenureHistory)(nil).kind():      schema.ClusterVersionEpochHistory,
+	(*LogDiverged)(nil).kind():        schema.ClusterVersionEpochHistory,
+	(*TransferLeadership)(nil).kind(): schema.ClusterVersionLeaderTransfer,
 	(*QuorumCommit)(nil).kind():       7,
 	(*PauseWrites)(nil).kind():        7,
 	(*PauseWritesAck)(nil).kind():     7,

@@ -18,16 +18,16 @@ const (
 	//	6, 7  see the constants with these values
 	MaxClusterVersion = 7
 
-	// ClusterVersionPrevious is the highest version that the previous release (a337e7b8) supports. A new ensemble with
+	// ClusterVersionOfPreviousRelease is the highest version that the previous release (a337e7b8) supports. A new ensemble with
 	// upgrade.autoFinalize=false starts at it.
-	ClusterVersionPrevious = 6
+	ClusterVersionOfPreviousRelease = 6
 
-	// ClusterVersionRelayed is the cluster version of records that hold Apache ZooKeeper's transactions during a live
+	// ClusterVersionOfMigratedTxns is the cluster version of records that hold Apache ZooKeeper's transactions during a live
 	// migration. It is fixed, because a higher version would finalize an upgrade as a side effect.
-	ClusterVersionRelayed = 6
+	ClusterVersionOfMigratedTxns = 6
 
-	// ClusterVersionTransferTo is the version from which a TransferLeadership may name another server than its sender.
-	ClusterVersionTransferTo = 7
+	// ClusterVersionLeaderTransferTarget is the version from which a TransferLeadership may name another server than its sender.
+	ClusterVersionLeaderTransferTarget = 7
 
 	// ClusterVersionReconfig is the version that introduces dynamic reconfiguration.
 	ClusterVersionReconfig = 3
@@ -36,27 +36,27 @@ const (
 	// session table.
 	ClusterVersionLocalSessions = 4
 
-	// ClusterVersionMemory is the version that introduces MemoryReport, FlagMemoryFull and FlagMemoryLow.
-	ClusterVersionMemory = 6
+	// ClusterVersionMemoryAlarm is the version that introduces MemoryReport, FlagMemoryFull and FlagMemoryLow.
+	ClusterVersionMemoryAlarm = 6
 
 	// ClusterVersionSelfManaged is the version from which a membership may record the highest server id ever assigned,
 	// and whether the autopilot is paused.
 	ClusterVersionSelfManaged = 6
 
-	// ClusterVersionHistory is the cluster version from which servers exchange their epoch histories (peermsg.History).
-	ClusterVersionHistory = 6
+	// ClusterVersionEpochHistory is the cluster version from which servers exchange their epoch histories (peermsg.EpochHistory).
+	ClusterVersionEpochHistory = 6
 
-	// ClusterVersionTransfer is the version that introduces TransferLeadership.
-	ClusterVersionTransfer = 6
+	// ClusterVersionLeaderTransfer is the version that introduces TransferLeadership.
+	ClusterVersionLeaderTransfer = 6
 
-	// ClusterVersionKeeper is the version that introduces ClickHouse Keeper's operations and its reserved paths.
-	ClusterVersionKeeper = 6
+	// ClusterVersionKeeperOps is the version that introduces ClickHouse Keeper's operations and its reserved paths.
+	ClusterVersionKeeperOps = 6
 
-	// ClusterVersionKeeperPaths is the cluster version from which a record may have FlagKeeper, which marks requests
+	// ClusterVersionKeeperPaths is the cluster version from which a record may have FlagKeeperClient, which marks requests
 	// from ClickHouse Keeper clients.
 	ClusterVersionKeeperPaths = 7
 )
 
-// ClusterVersionRestore is the cluster version that introduces the operations for restoring a subtree: OpRaiseCounters
+// ClusterVersionSubtreeRestore is the cluster version that introduces the operations for restoring a subtree: OpRaiseVersions
 // and OpMultiSetACL.
-const ClusterVersionRestore = 7
+const ClusterVersionSubtreeRestore = 7

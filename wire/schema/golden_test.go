@@ -30,10 +30,10 @@ func goldens() map[string]map[string]any {
 			"root": &Znode{Data: []byte{}, ACL: &open},
 			"ephemeral": &Znode{Data: []byte("data"), ACL: &two, Czxid: wire.MakeZxid(1, 2), Mzxid: wire.MakeZxid(1, 3),
 				Pzxid: wire.MakeZxid(1, 2), Ctime: 1700000000000, Mtime: 1700000000001, Version: 1, Aversion: -1,
-				Kind: wire.Ephemeral, Owner: -0x7fffffffffffffff},
+				Kind: wire.Ephemeral, OwnerOrTTL: -0x7fffffffffffffff},
 			"container": &Znode{ACL: &open, Czxid: 5, Mzxid: 5, Pzxid: 9, ChildrenCreated: 3, Kind: wire.Container},
 			"TTL": &Znode{Data: []byte(strings.Repeat("x", 300)), ACL: &empty, Czxid: math.MaxUint64, Version: math.MinInt32,
-				ChildrenCreated: math.MaxInt32, Kind: wire.TTL, Owner: 1<<40 - 1},
+				ChildrenCreated: math.MaxInt32, Kind: wire.TTL, OwnerOrTTL: 1<<40 - 1},
 		},
 		"session.1": {
 			"plain":       &Session{30000, []byte("0123456789abcdef")},

@@ -102,15 +102,15 @@ func TestUnpack_ReportsNewerFormat(t *testing.T) {
 		grown := append(bytes.Clone(newer), 0xc0)
 		grown[0]++
 		for _, b := range [][]byte{newer, grown, {0x91, 2}} {
-			if _, err := unpackers[kind](b); !errors.Is(err, wire.ErrNewer) {
-				t.Errorf("%s: got %x: %v, want ErrNewer", kind, b, err)
+			if _, err := unpackers[kind](b); !errors.Is(err, wire.ErrNewerVersion) {
+				t.Errorf("%s: got %x: %v, want ErrNewerVersion", kind, b, err)
 			}
 		}
 		old := bytes.Clone(b)
 		old[1] = 0 // format version 0 was never written
 		for _, b := range [][]byte{old, {}, {0x90}, {0xc0}, {0x80}, {0xa1, 'x'}, b[1:]} {
-			if v, err := unpackers[kind](b); err == nil || errors.Is(err, wire.ErrNewer) {
-				t.Errorf("%s: unpacking %x = %+v, %v; want an error other than ErrNewer", kind, b, v, err)
+			if v, err := unpackers[kind](b); err == nil || errors.Is(err, wire.ErrNewerVersion) {
+				t.Errorf("%s: unpacking %x = %+v, %v; want an error other than ErrNewerVersion", kind, b, v, err)
 			}
 		}
 	}

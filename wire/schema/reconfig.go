@@ -5,31 +5,31 @@ import "troupe/wire"
 // A reconfiguration is logged as two records. The first has the old and the new membership (joint consensus), and no
 // record follows it until it is committed. The second carries the reply to the client.
 
-// ClusterVersionGroups is the cluster version that allows groups and weights in a reconfiguration.
-const ClusterVersionGroups = 4
+// ClusterVersionQuorumGroups is the cluster version that allows groups and weights in a reconfiguration.
+const ClusterVersionQuorumGroups = 4
 
 // ClusterVersionMultiAddress is the cluster version that allows several addresses per server, separated by |, in a
 // reconfiguration.
 const ClusterVersionMultiAddress = 4
 
-// ChangeServers is the body of an OpChangeServers record, which replaces one membership by another. Both are in the
+// MembershipChange is the body of an OpChangeServers record, which replaces one membership by another. Both are in the
 // format of /zookeeper/config, without the version.
-type ChangeServers struct{ OldMembership, NewMembership string }
+type MembershipChange struct{ OldMembership, NewMembership string }
 
 // ReconfigResult is the body of an OpReconfigured record, which answers a Reconfig. If Err is OK, the client gets the
 // committed membership.
 type ReconfigResult struct{ Err wire.ErrorCode }
 
 // Encode returns the record's body.
-func (c ChangeServers) Encode() []byte {
+func (c MembershipChange) Encode() []byte {
 	var e wire.Encoder
 	e.String(c.OldMembership)
 	e.String(c.NewMembership)
 	return e.Bytes()
 }
 
-// DecodeChangeServers reads the body of an OpChangeServers record.
-func DecodeChangeServers(body []byte) (c ChangeServers, err error) {
+// DecodeMembershipChange reads the body of an OpChangeServers record.
+func DecodeMembershipChange(body []byte) (c MembershipChange, err error) {
 	d := wire.NewDecoder(body)
 	c.OldMembership, c.NewMembership = d.String(), d.String()
 	return c, d.Err()

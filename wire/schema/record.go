@@ -19,27 +19,27 @@ type RecordFlags uint16
 
 // The flags of a record. Releases up to cluster version 4 read only the first eight, so a leader may set the others
 // from version 5 on. More than 16 flags, or a new field, need the next recordFormat, which this release rejects with
-// ErrNewer.
+// ErrNewerVersion.
 const (
 	FlagSkipACL       RecordFlags = 1 << iota // skipACL=yes
 	FlagEnforceQuota                          // enforceQuota=true
 	FlagExtendedTypes                         // extendedTypesEnabled=true: TTL nodes
 	FlagSASL                                  // ACLs may use the sasl scheme
 	FlagX509                                  // ACLs may use the x509 scheme
-	FlagRelayed                               // from Apache ZooKeeper during a migration; its ACLs are already checked
-	FlagLocal                                 // the request comes from a local session, as in ZooKeeper's localSessionsEnabled; set by the client's server
-	FlagNoDigest                              // ACLs may not use the digest scheme
-	FlagMemoryFull                            // too few servers have free memory, so the record must not add data; since ClusterVersionMemory
-	FlagMemoryLow                             // a server lacks the memory to delete a large subtree in one record; since ClusterVersionMemory
-	FlagKeeper                                // the client speaks ClickHouse Keeper's protocol; set by its server; since ClusterVersionKeeperPaths
+	FlagFromZooKeeper                         // from Apache ZooKeeper during a migration; its ACLs are already checked
+	FlagLocalSession                          // the request comes from a local session, as in ZooKeeper's localSessionsEnabled; set by the client's server
+	FlagNoDigestACL                           // ACLs may not use the digest scheme
+	FlagMemoryFull                            // too few servers have free memory, so the record must not add data; since ClusterVersionMemoryAlarm
+	FlagMemoryLow                             // a server lacks the memory to delete a large subtree in one record; since ClusterVersionMemoryAlarm
+	FlagKeeperClient                          // the client speaks ClickHouse Keeper's protocol; set by its server; since ClusterVersionKeeperPaths
 )
 
-// ConnectionFlags returns the flags that the client's server, rather than the leader, may set at a cluster version.
-func ConnectionFlags(clusterVersion uint8) RecordFlags {
+// PerConnectionFlags returns the flags that the client's server, rather than the leader, may set at a cluster version.
+func PerConnectionFlags(clusterVersion uint8) RecordFlags {
 	if clusterVersion < ClusterVersionKeeperPaths {
-		return FlagLocal
+		return FlagLocalSession
 	}
-	return FlagLocal | FlagKeeper
+	return FlagLocalSession | FlagKeeperClient
 }
 
 // Record is an entry of the WAL: a request that the leader has ordered, with every input that could differ between
@@ -118,7 +118,7 @@ func UnpackRecord(b []byte) (*Record, error) {
 
 // readIdentities reads the identities of a client.
 func readIdentities(u *pack.Reader) []wire.ID {
-	return pack.ReadCached(u, &u.IDs, func() []wire.ID {
+	return pack.ReadCached(u, &u.IDCache, func() []wire.ID {
 		n := u.Array(3)
 		if n == 0 {
 			return nil

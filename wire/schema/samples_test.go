@@ -36,7 +36,7 @@ func (m generator) znode() *Znode {
 	acl := append([]wire.ACL{}, m.acl()...)
 	return &Znode{Data: m.Bytes(), ACL: &acl, Czxid: wire.Zxid(m.Int64()), Mzxid: wire.Zxid(m.Int64()), Pzxid: wire.Zxid(m.Int64()),
 		Ctime: m.Int64(), Mtime: m.Int64(), Version: m.Int32(), Aversion: m.Int32(), ChildrenCreated: m.Int32(),
-		Kind: wire.NodeKind(m.Intn(4)), Owner: m.Int64()}
+		Kind: wire.NodeKind(m.Intn(4)), OwnerOrTTL: m.Int64()}
 }
 
 func (m generator) session() *Session { return &Session{m.Int32() & (1<<31 - 1), m.Bytes()} }

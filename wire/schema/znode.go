@@ -22,7 +22,7 @@ type Znode struct {
 	Aversion        int32
 	ChildrenCreated int32 // number of children ever created, for the names of sequential nodes
 	Kind            wire.NodeKind
-	Owner           int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
+	OwnerOrTTL      int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
 }
 
 // Stat returns the Stat of z, given its number of children. It derives Cversion, which counts the creations and
@@ -32,7 +32,7 @@ func (z *Znode) Stat(children int) wire.Stat {
 		Cversion: 2*z.ChildrenCreated - int32(children), Aversion: z.Aversion,
 		DataLength: int32(len(z.Data)), NumChildren: int32(children), Pzxid: z.Pzxid}
 	if z.Kind == wire.Ephemeral {
-		s.EphemeralOwner = wire.SessionID(z.Owner)
+		s.EphemeralOwner = wire.SessionID(z.OwnerOrTTL)
 	}
 	return s
 }
@@ -58,7 +58,7 @@ func (p *Packer) PackZnode(dst []byte, z *Znode) []byte {
 	p.w.Int(int64(z.Version))
 	p.w.Int(int64(z.Aversion))
 	p.w.Int(int64(z.ChildrenCreated))
-	p.w.Int(z.Owner)
+	p.w.Int(z.OwnerOrTTL)
 	p.w.Array(len(*z.ACL))
 	for _, a := range *z.ACL {
 		p.w.Array(aclFields)
@@ -84,7 +84,7 @@ func UnpackZnode(b []byte) (*Znode, error) {
 // Unpack is like UnpackZnode, but stores the result in z, whose Data aliases b.
 func (z *Znode) Unpack(b []byte) error {
 	u := pack.GetReader()
-	if z.unpackFast(b, &u.ACL) {
+	if z.unpackFast(b, &u.ACLCache) {
 		u.Release()
 		return nil
 	}
@@ -92,8 +92,8 @@ func (z *Znode) Unpack(b []byte) error {
 	u.ReadHeader(znodeFields, znodeFormat)
 	*z = Znode{Kind: wire.NodeKind(u.Uint(uint64(wire.TTL))), Czxid: wire.Zxid(u.Uint64()), Mzxid: wire.Zxid(u.Uint64()),
 		Pzxid: wire.Zxid(u.Uint64()), Ctime: u.Int64(), Mtime: u.Int64(), Version: u.Int32(),
-		Aversion: u.Int32(), ChildrenCreated: u.Int32(), Owner: u.Int64()}
-	z.ACL = pack.ReadCached(u, &u.ACL, func() *[]wire.ACL { return readACL(u) })
+		Aversion: u.Int32(), ChildrenCreated: u.Int32(), OwnerOrTTL: u.Int64()}
+	z.ACL = pack.ReadCached(u, &u.ACLCache, func() *[]wire.ACL { return readACL(u) })
 	z.Data = u.BytesView()
 	if err := u.End(); err != nil {
 		return fmt.Errorf("znode: %w", err)
@@ -134,7 +134,7 @@ func (z *Znode) unpackFast(b []byte, acl *pack.Cache[*[]wire.ACL]) bool {
 		return false
 	}
 	*z = Znode{Kind: wire.NodeKind(v[0]), Czxid: wire.Zxid(v[1]), Mzxid: wire.Zxid(v[2]), Pzxid: wire.Zxid(v[3]), Ctime: int64(v[4]), Mtime: int64(v[5]),
-		Version: int32(v[6]), Aversion: int32(v[7]), ChildrenCreated: int32(v[8]), Owner: int64(v[9]), ACL: acl.Value, Data: data}
+		Version: int32(v[6]), Aversion: int32(v[7]), ChildrenCreated: int32(v[8]), OwnerOrTTL: int64(v[9]), ACL: acl.Value, Data: data}
 	return true
 }
 

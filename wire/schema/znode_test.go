@@ -14,7 +14,7 @@ import (
 func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 	acl := []wire.ACL{{Perms: 31, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	usual := func(change func(*Znode)) *Znode {
-		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3, ChildrenCreated: math.MaxInt32, Kind: wire.TTL, Owner: 5}
+		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3, ChildrenCreated: math.MaxInt32, Kind: wire.TTL, OwnerOrTTL: 5}
 		change(z)
 		return z
 	}
@@ -64,7 +64,7 @@ func packedACL(acl *[]wire.ACL) []byte {
 
 func TestZnode_StatDerivesCversionAndOwner(t *testing.T) {
 	z := Znode{Data: []byte("abc"), Czxid: 1, Mzxid: 2, Pzxid: 3, Ctime: 4, Mtime: 5, Version: 6, Aversion: 7, ChildrenCreated: 8,
-		Kind: wire.Ephemeral, Owner: 9}
+		Kind: wire.Ephemeral, OwnerOrTTL: 9}
 	want := wire.Stat{Czxid: 1, Mzxid: 2, Ctime: 4, Mtime: 5, Version: 6, Cversion: 13, Aversion: 7, EphemeralOwner: 9,
 		DataLength: 3, NumChildren: 3, Pzxid: 3}
 	if got := z.Stat(3); got != want {

@@ -11,8 +11,8 @@ import (
 // Timeout is the longest that a test waits. It is generous, since no test asserts on speed.
 const Timeout = time.Minute
 
-// For returns the next value of a channel. The test fails if none arrives within Timeout.
-func For[T any](t testing.TB, from <-chan T) T {
+// Receive returns the next value of a channel. The test fails if none arrives within Timeout.
+func Receive[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
 	select {
 	case v := <-from:
@@ -60,8 +60,8 @@ func Retry(t testing.TB, try func(context.Context) error) error {
 	}
 }
 
-// Clock returns a stopwatch that excludes the time during which this process was stalled. It is for tests of timeouts.
-func Clock(t testing.TB) (passed func() time.Duration) {
+// Stopwatch returns a stopwatch that excludes the time during which this process was stalled. It is for tests of timeouts.
+func Stopwatch(t testing.TB) (passed func() time.Duration) {
 	const step = 10 * time.Millisecond
 	var steps atomic.Int64
 	over := t.Context()

@@ -24,8 +24,8 @@ const (
 	RightControl
 	// RightReadZnode allows reading a single znode, if that znode's ACL allows it too.
 	RightReadZnode
-	// Reset allows resetting statistics, as the four-letter words srst and crst do.
-	Reset
+	// RightResetStats allows resetting statistics, as the four-letter words srst and crst do.
+	RightResetStats
 	// RightListPaths allows listing paths, except those that ACLs hide from the caller.
 	RightListPaths
 	// RightReadMetrics allows reading metrics and status.
@@ -57,15 +57,15 @@ type Caller struct {
 
 // Rules describe how a server is protected, and authorize callers accordingly.
 type Rules struct {
-	// AuthRequiredBy is the configuration key that requires clients to authenticate; "" if none does.
-	AuthRequiredBy string
-	SkipACL        bool
-	RootACL        []wire.ACL // the ACL of the root znode
+	// AuthRequiredByKey is the configuration key that requires clients to authenticate; "" if none does.
+	AuthRequiredByKey string
+	SkipACL           bool
+	RootACL           []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
-	// ResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
+	// StatsResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
 	// four-letter word, such as srst, is whitelisted.
-	ResetIsPublic bool
+	StatsResetIsPublic bool
 }
 
 // permissions lists every ACL permission.
@@ -74,26 +74,26 @@ var permissions = []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wi
 // DenialReason returns why a caller lacks a right, or "" if the caller has it.
 func (r Rules) DenialReason(c Caller, right Right) (why string) {
 	switch {
-	case right.IsPublic(), right == Reset && r.ResetIsPublic:
+	case right.IsPublic(), right == RightResetStats && r.StatsResetIsPublic:
 		return ""
 	case !r.hasRootPermissions(c.IDs):
 		return "Not authorized"
 	case c.Authenticated:
 		return ""
-	case right == Reset:
+	case right == RightResetStats:
 		return "Not authorized: authenticate, or add the equivalent four-letter word to 4lw.commands.whitelist"
-	case r.AuthRequiredBy != "":
-		return "Not authorized: " + r.AuthRequiredBy + " requires clients to authenticate, so this command requires authentication too"
+	case r.AuthRequiredByKey != "":
+		return "Not authorized: " + r.AuthRequiredByKey + " requires clients to authenticate, so this command requires authentication too"
 	case r.HasPrivateZnodes && !r.SkipACL && right.bypassesACLs():
 		return "Not authorized: ACLs hide part of the data, so authenticate as a super user, or as a user that an ACL names"
 	}
 	return ""
 }
 
-// RequiresFullRead reports whether a caller who has passed DenialReason must also have read access to every znode.
+// RequiresReadAccessToAll reports whether a caller who has passed DenialReason must also have read access to every znode.
 // Authentication alone proves little, since anybody can create a znode whose ACL lists them and so become a known user.
 // The extra check is skipped for super users, and for users to whom the root ACL grants more than it grants everybody.
-func (r Rules) RequiresFullRead(c Caller, right Right) bool {
+func (r Rules) RequiresReadAccessToAll(c Caller, right Right) bool {
 	if !r.HasPrivateZnodes || r.SkipACL || !right.bypassesACLs() || slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return id.Scheme == "super" }) {
 		return false
 	}
@@ -109,8 +109,8 @@ func (r Rules) hasRootPermissions(ids []wire.ID) bool {
 // AllowsAnonymousExport reports whether an anonymous caller can export all data.
 func (r Rules) AllowsAnonymousExport() bool { return r.DenialReason(Caller{}, RightReadAll) == "" }
 
-// CanSee reports whether a caller may learn that a path exists. The last argument lists the ACLs that restrict reading
+// CanSeePath reports whether a caller may learn that a path exists. The last argument lists the ACLs that restrict reading
 // on the znode and on its ancestors; the caller must pass all of them.
-func (r Rules) CanSee(c Caller, closed [][]wire.ACL) bool {
+func (r Rules) CanSeePath(c Caller, closed [][]wire.ACL) bool {
 	return r.SkipACL || !slices.ContainsFunc(closed, func(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermRead, c.IDs) })
 }

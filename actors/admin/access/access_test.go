@@ -19,21 +19,21 @@ func TestAuthorization_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
 	callers := []Caller{public, invented, known, super}
 	open, closed := Rules{RootACL: wire.OpenACL}, Rules{RootACL: onlyAl, HasPrivateZnodes: true}
 	forced, hiding := open, open
-	forced.AuthRequiredBy, hiding.HasPrivateZnodes = "key", true
+	forced.AuthRequiredByKey, hiding.HasPrivateZnodes = "key", true
 	skipping := closed
 	skipping.SkipACL = true
 	words := forced
-	words.ResetIsPublic = true
+	words.StatsResetIsPublic = true
 	for _, c := range []struct {
 		name  string
 		rules Rules
 		right Right
 		may   string // which callers are allowed: one letter per caller
 	}{
-		{"open", open, RightReadAll, "yyyy"}, {"open", open, RightControl, "yyyy"}, {"open", open, Reset, "nnyy"},
+		{"open", open, RightReadAll, "yyyy"}, {"open", open, RightControl, "yyyy"}, {"open", open, RightResetStats, "nnyy"},
 		{"closed root", closed, RightReadAll, "nnyy"}, {"closed root", closed, RightControl, "nnyy"}, {"closed root", closed, RightReadMetrics, "yyyy"}, {"closed root", closed, RightListPaths, "yyyy"},
 		{"logins", forced, RightReadAll, "nnyy"}, {"logins", forced, RightRestore, "nnyy"}, {"logins", forced, RightControl, "nnyy"}, {"logins", forced, RightReadZnode, "nnyy"},
-		{"logins", forced, Reset, "nnyy"}, {"logins", words, Reset, "yyyy"}, {"logins", forced, RightReadMetrics, "yyyy"},
+		{"logins", forced, RightResetStats, "nnyy"}, {"logins", words, RightResetStats, "yyyy"}, {"logins", forced, RightReadMetrics, "yyyy"},
 		{"hidden data", hiding, RightReadAll, "nnyy"}, {"hidden data", hiding, RightRestore, "nnyy"}, {"hidden data", hiding, RightControl, "yyyy"}, {"hidden data", hiding, RightReadZnode, "yyyy"},
 		{"skipACL", skipping, RightReadAll, "yyyy"},
 	} {
@@ -53,7 +53,7 @@ func TestCanSee_HidesPathsBelowRestrictiveACLs(t *testing.T) {
 		want   bool
 	}{{Caller{}, nil, true}, {Caller{}, [][]wire.ACL{onlyAl}, false}, {know, [][]wire.ACL{onlyAl}, true},
 		{know, [][]wire.ACL{onlyAl, {{Perms: wire.PermWrite, ID: alice}}}, false}} {
-		if got := (Rules{}).CanSee(c.caller, c.closed); got != c.want {
+		if got := (Rules{}).CanSeePath(c.caller, c.closed); got != c.want {
 			t.Errorf("case %+v: visible = %v, want %v", c, got, c.want)
 		}
 	}

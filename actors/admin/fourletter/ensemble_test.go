@@ -15,7 +15,7 @@ const members = "initLimit=10\nsyncLimit=5\nserver.1=a:2888:3888\nserver.2=b:288
 	"server.4=d:2888:3889:observer\nquorumSecret=correct horse battery staple\n"
 
 // member returns a four-letter word handler and tree statistics for an ensemble member with the given id and role.
-func member(t *testing.T, id wire.ServerID, role string) (*Words, *responder.TreeStats) {
+func member(t *testing.T, id wire.ServerID, role string) (*Handler, *responder.TreeStats) {
 	t.Helper()
 	cfg, _, err := config.Parse(strings.NewReader(zooCfg+members), "zoo.cfg")
 	if err != nil {
@@ -96,14 +96,14 @@ func TestAnswer_MatchesZooKeeperInReadOnlyMode(t *testing.T) {
 	if got := string(w.Answer("isro", nil, d)); got != "ro" {
 		t.Errorf("isro = %q, want ro", got)
 	}
-	w.Metrics.SetRole(monitor.Follower)
+	w.Metrics.SetRole(monitor.ModeFollower)
 	has(t, "a leader is found: srvr", string(w.Answer("srvr", nil, d)), []string{"Mode: follower\n"}, []string{"READ-ONLY"})
 }
 
 func TestAnswer_ReportsLeaderlessMember(t *testing.T) {
 	w, d := member(t, 1, "")
 	for _, name := range []string{"srvr", "stat", "mntr", "cons", "dump", "wchs"} {
-		if got := string(w.Answer(name, nil, d)); got != monitor.NotServing+"\n" {
+		if got := string(w.Answer(name, nil, d)); got != monitor.NotServingMessage+"\n" {
 			t.Errorf("%s = %q, want the not-serving message", name, got)
 		}
 	}

@@ -8,29 +8,29 @@ import (
 	"troupe/wire"
 )
 
-func (w *Words) isro(a *answer) {
-	if w.Mode() == monitor.ReadOnly {
+func (w *Handler) isro(a *answer) {
+	if w.Mode() == monitor.ModeReadOnly {
 		a.WriteString("ro")
 	} else {
 		a.WriteString("rw")
 	}
 }
 
-// title writes the version header of srvr and stat.
-func (w *Words) title(a *answer) {
+// writeVersionHeader writes the version header of srvr and stat.
+func (w *Handler) writeVersionHeader(a *answer) {
 	fmt.Fprintf(a, "Zookeeper version: %s\n", w.Version)
-	if w.Mode() == monitor.ReadOnly {
+	if w.Mode() == monitor.ModeReadOnly {
 		a.WriteString("READ-ONLY mode; serving only read-only clients\n")
 	}
 }
 
-func (w *Words) srvr(a *answer) {
-	w.title(a)
+func (w *Handler) srvr(a *answer) {
+	w.writeVersionHeader(a)
 	w.summary(a)
 }
 
-func (w *Words) stat(a *answer) {
-	w.title(a)
+func (w *Handler) stat(a *answer) {
+	w.writeVersionHeader(a)
 	a.WriteString("Clients:\n")
 	for _, c := range w.Metrics.Connections() {
 		connection(a, c)
@@ -41,23 +41,23 @@ func (w *Words) stat(a *answer) {
 }
 
 // summary writes the statistics at the end of srvr and stat.
-func (w *Words) summary(a *answer) {
+func (w *Handler) summary(a *answer) {
 	m := w.Metrics
 	l := m.Latency.Stats()
 	fmt.Fprintf(a, "Latency min/avg/max: %d/%s/%d\n", l.Min.Milliseconds(), monitor.FormatDecimal(l.Avg), l.Max.Milliseconds())
 	fmt.Fprintf(a, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", m.PacketsReceived.Load(), m.PacketsSent.Load(),
 		len(m.Connections()), m.Outstanding())
 	fmt.Fprintf(a, "Zxid: %v\nMode: %s\nNode count: %d\n", a.tree.AppliedZxid, w.Mode(), monitor.NodeCount(a.tree))
-	if w.Mode() == monitor.Leader {
+	if w.Mode() == monitor.ModeLeader {
 		last, least, most := m.Ensemble.ProposalSize.Stats()
 		fmt.Fprintf(a, "Proposal sizes last/min/max: %d/%d/%d\n", last, least, most)
 	}
 }
 
-func (w *Words) cons(a *answer) {
+func (w *Handler) cons(a *answer) {
 	for _, c := range w.Metrics.Connections() {
 		connection(a, c)
-		attached(a, c)
+		writeSessionStats(a, c)
 		a.WriteString(")\n")
 	}
 	a.WriteByte('\n')
@@ -74,8 +74,8 @@ func connection(a *answer, c *metrics.Connection) {
 		c.Sent.Load())
 }
 
-// attached appends the statistics of the connection's session, if it has one, to the connection's line in cons.
-func attached(a *answer, c *metrics.Connection) {
+// writeSessionStats appends the statistics of the connection's session, if it has one, to the connection's line in cons.
+func writeSessionStats(a *answer, c *metrics.Connection) {
 	id := wire.SessionID(c.Session.Load())
 	if id == 0 {
 		return
@@ -89,6 +89,6 @@ func attached(a *answer, c *metrics.Connection) {
 		c.LastReply.Load(), l.Last.Milliseconds(), l.Min.Milliseconds(), int64(l.Avg), l.Max.Milliseconds())
 }
 
-func (w *Words) hash(a *answer) {
+func (w *Handler) hash(a *answer) {
 	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.AppliedZxid), int64(a.tree.Digest)) // the digest is printed as a signed number, as in Java
 }

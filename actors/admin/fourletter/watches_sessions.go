@@ -11,11 +11,11 @@ import (
 	"troupe/wire"
 )
 
-func (w *Words) wchs(a *answer) {
+func (w *Handler) wchs(a *answer) {
 	fmt.Fprintf(a, "%d connections watching %d paths\nTotal watches:%d\n", a.tree.Watchers, a.tree.WatchedPaths, a.tree.Watches)
 }
 
-func (w *Words) wchc(a *answer) {
+func (w *Handler) wchc(a *answer) {
 	for _, id := range slices.Sorted(maps.Keys(a.tree.WatchesBySession)) {
 		fmt.Fprintln(a, id)
 		indented(a, a.tree.WatchesBySession[id])
@@ -23,7 +23,7 @@ func (w *Words) wchc(a *answer) {
 	a.WriteByte('\n')
 }
 
-func (w *Words) wchp(a *answer) {
+func (w *Handler) wchp(a *answer) {
 	for _, path := range slices.Sorted(maps.Keys(a.tree.WatchesByPath)) {
 		fmt.Fprintln(a, path)
 		indented(a, a.tree.WatchesByPath[path])
@@ -38,7 +38,7 @@ func indented[T wire.SessionID | string](a *answer, list []T) {
 	}
 }
 
-func (w *Words) dump(a *answer) {
+func (w *Handler) dump(a *answer) {
 	a.WriteString("SessionTracker dump:\n")
 	w.sessions(a)
 	fmt.Fprintf(a, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(a.tree.SessionEphemerals))
@@ -49,7 +49,7 @@ func (w *Words) dump(a *answer) {
 	a.WriteString("Connections dump:\n")
 	ends := make(map[*metrics.Connection]int64)
 	for _, c := range w.Metrics.Connections() {
-		ends[c] = w.end(c)
+		ends[c] = w.connExpiry(c)
 	}
 	expirySets(w, a, "Connections", ends, func(c, other *metrics.Connection) int {
 		return cmp.Compare(c.Client().String(), other.Client().String())
@@ -62,7 +62,7 @@ func (w *Words) dump(a *answer) {
 // sessions lists all sessions. A leader and a standalone server list them by the time at which they expire if
 // their clients stay silent. Other servers know that time only for their local sessions, and list the rest with
 // their timeouts.
-func (w *Words) sessions(a *answer) {
+func (w *Handler) sessions(a *answer) {
 	what := "Session"
 	if a.tree.LocalSessionExpiry != nil {
 		expirySets(w, a, "Local Session", a.tree.LocalSessionExpiry, cmp.Compare[wire.SessionID], wire.SessionID.String)
@@ -80,7 +80,7 @@ func (w *Words) sessions(a *answer) {
 
 // expirySets writes sessions or connections for dump, grouped by the tick at which they expire. The map gives the
 // expiry time of each, in Unix milliseconds.
-func expirySets[T comparable](w *Words, a *answer, what string, ends map[T]int64, order func(one, other T) int, show func(T) string) {
+func expirySets[T comparable](w *Handler, a *answer, what string, ends map[T]int64, order func(one, other T) int, show func(T) string) {
 	at := make(map[int64][]T)
 	for one, end := range ends {
 		end = w.Config.NextTick(end)
@@ -97,8 +97,8 @@ func expirySets[T comparable](w *Words, a *answer, what string, ends map[T]int64
 	}
 }
 
-// end returns when a connection times out if its client stays silent, in Unix milliseconds.
-func (w *Words) end(c *metrics.Connection) int64 {
+// connExpiry returns when a connection times out if its client stays silent, in Unix milliseconds.
+func (w *Handler) connExpiry(c *metrics.Connection) int64 {
 	heard, timeout := c.Established.UnixMilli(), w.Config.SessionlessTimeout.Milliseconds()
 	if c.Session.Load() != 0 {
 		heard, timeout = max(heard, c.LastReply.Load()), int64(c.Timeout.Load())

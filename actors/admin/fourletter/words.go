@@ -28,7 +28,7 @@ const (
 type word struct {
 	needs  needs
 	right  access.Right // the access right that the word requires over HTTP
-	answer func(w *Words, a *answer)
+	answer func(w *Handler, a *answer)
 }
 
 // answer accumulates the response to one four-letter word.
@@ -42,52 +42,52 @@ type answer struct {
 // it is whitelisted by default.
 var table = map[string]word{
 	"ruok": {nothing, access.RightReadMetrics, text("imok")},
-	"conf": {nothing, access.RightReadMetrics, (*Words).conf},
-	"dirs": {nothing, access.RightReadMetrics, (*Words).dirs},
-	"envi": {nothing, access.RightReadMetrics, (*Words).envi},
-	"gtmk": {nothing, access.RightReadMetrics, (*Words).traceMask},
-	"stmk": {nothing, access.Reset, (*Words).setTraceMask},
-	"crst": {nothing, access.Reset, (*Words).resetConnections},
-	"srst": {nothing, access.Reset, (*Words).resetServer},
-	"isro": {treeStats, access.RightReadMetrics, (*Words).isro},
-	"srvr": {treeStats, access.RightReadMetrics, (*Words).srvr},
-	"stat": {treeStats, access.RightReadMetrics, (*Words).stat},
-	"cons": {treeStats, access.RightReadMetrics, (*Words).cons},
-	"mntr": {treeStats, access.RightReadMetrics, (*Words).mntr},
-	"hash": {treeStats, access.RightReadMetrics, (*Words).hash},
-	"hlth": {optionalTreeStats, access.RightReadMetrics, (*Words).hlth},
-	"wchs": {treeStats, access.RightReadMetrics, (*Words).wchs},
-	"wchc": {lists, access.RightListPaths, (*Words).wchc},
-	"wchp": {lists, access.RightListPaths, (*Words).wchp},
-	"dump": {lists, access.RightListPaths, (*Words).dump},
+	"conf": {nothing, access.RightReadMetrics, (*Handler).conf},
+	"dirs": {nothing, access.RightReadMetrics, (*Handler).dirs},
+	"envi": {nothing, access.RightReadMetrics, (*Handler).envi},
+	"gtmk": {nothing, access.RightReadMetrics, (*Handler).traceMask},
+	"stmk": {nothing, access.RightResetStats, (*Handler).setTraceMask},
+	"crst": {nothing, access.RightResetStats, (*Handler).resetConnections},
+	"srst": {nothing, access.RightResetStats, (*Handler).resetServer},
+	"isro": {treeStats, access.RightReadMetrics, (*Handler).isro},
+	"srvr": {treeStats, access.RightReadMetrics, (*Handler).srvr},
+	"stat": {treeStats, access.RightReadMetrics, (*Handler).stat},
+	"cons": {treeStats, access.RightReadMetrics, (*Handler).cons},
+	"mntr": {treeStats, access.RightReadMetrics, (*Handler).mntr},
+	"hash": {treeStats, access.RightReadMetrics, (*Handler).hash},
+	"hlth": {optionalTreeStats, access.RightReadMetrics, (*Handler).hlth},
+	"wchs": {treeStats, access.RightReadMetrics, (*Handler).wchs},
+	"wchc": {lists, access.RightListPaths, (*Handler).wchc},
+	"wchp": {lists, access.RightListPaths, (*Handler).wchp},
+	"dump": {lists, access.RightListPaths, (*Handler).dump},
 
 	// ClickHouse Keeper's four-letter words.
-	"apiv": {treeStats, access.RightReadMetrics, (*Words).apiVersion},
-	"ftfl": {treeStats, access.RightReadMetrics, (*Words).featureFlags},
-	"csnp": {treeStats, access.RightControl, (*Words).makeSnapshot},
-	"lgif": {treeStats, access.RightReadMetrics, (*Words).logInfo},
-	"rqld": {nothing, access.RightControl, (*Words).requestLead},
-	"ydld": {nothing, access.RightControl, (*Words).yieldLead},
+	"apiv": {treeStats, access.RightReadMetrics, (*Handler).apiVersion},
+	"ftfl": {treeStats, access.RightReadMetrics, (*Handler).featureFlags},
+	"csnp": {treeStats, access.RightControl, (*Handler).requestCheckpoint},
+	"lgif": {treeStats, access.RightReadMetrics, (*Handler).logInfo},
+	"rqld": {nothing, access.RightControl, (*Handler).requestLead},
+	"ydld": {nothing, access.RightControl, (*Handler).yieldLead},
 }
 
-// Words answers four-letter words; it is a session.FourLetterWords. Its methods may be
+// Handler answers four-letter words; it is a session.FourLetterWords. Its methods may be
 // called from any goroutine.
-type Words struct {
+type Handler struct {
 	*monitor.ServerInfo
 	Audit func(audit.AdminEvent) // nil without an audit log
 }
 
 // New returns the four-letter word handler for a server with the given configuration and metrics.
-func New(cfg *config.Config, m *metrics.Registry) *Words {
+func New(cfg *config.Config, m *metrics.Registry) *Handler {
 	return NewFromServerInfo(monitor.New(cfg, m))
 }
 
 // NewFromServerInfo is like New, but shares an existing monitor.ServerInfo.
-func NewFromServerInfo(f *monitor.ServerInfo) *Words { return &Words{ServerInfo: f} }
+func NewFromServerInfo(f *monitor.ServerInfo) *Handler { return &Handler{ServerInfo: f} }
 
 // NeedsTreeStats reports whether Answer requires the tree's statistics, or its session and watch lists, for a
 // four-letter word. A word that is not whitelisted needs neither.
-func (w *Words) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
+func (w *Handler) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
 	if !w.IsWhitelisted(name) {
 		return false, false
 	}
@@ -110,7 +110,7 @@ func RequiredRight(name string) access.Right {
 }
 
 // Lookup reports whether a four-letter word exists, and whether it is whitelisted.
-func (w *Words) Lookup(name string) (is, allowed bool) {
+func (w *Handler) Lookup(name string) (is, allowed bool) {
 	_, is = table[name]
 	return is, w.IsWhitelisted(name)
 }
@@ -118,7 +118,7 @@ func (w *Words) Lookup(name string) (is, allowed bool) {
 // Answer returns the response to a four-letter word. d is nil while the server does not serve clients. The response to
 // an unknown word is empty, because ZooKeeper reads such a word as the length of a huge frame, and closes the
 // connection.
-func (w *Words) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
+func (w *Handler) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
 	if _, is := table[name]; is && !w.IsWhitelisted(name) {
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
 	}
@@ -126,36 +126,36 @@ func (w *Words) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
 }
 
 // AnswerIgnoringWhitelist is like Answer, but also answers words that the whitelist does not allow.
-func (w *Words) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.TreeStats) []byte {
+func (w *Handler) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.TreeStats) []byte {
 	known, ok := table[name]
 	switch {
 	case !ok:
 		return nil
 	case known.needs != nothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // Mode is "" while this server has no leader
-		return []byte(refusal(name))
+		return []byte(notServingResponse(name))
 	}
 	a := answer{arg: arg, tree: d}
 	known.answer(w, &a)
 	return []byte(a.String())
 }
 
-// refusal returns ZooKeeper's response to a four-letter word while the server does not serve clients.
-func refusal(name string) string {
+// notServingResponse returns ZooKeeper's response to a four-letter word while the server does not serve clients.
+func notServingResponse(name string) string {
 	switch name {
 	case "isro":
 		return "null"
 	case "hash":
-		return monitor.NotServing // ZooKeeper sends this text without a trailing newline
+		return monitor.NotServingMessage // ZooKeeper sends this text without a trailing newline
 	}
-	return monitor.NotServing + "\n"
+	return monitor.NotServingMessage + "\n"
 }
 
-func text(s string) func(*Words, *answer) {
-	return func(_ *Words, a *answer) { a.WriteString(s) }
+func text(s string) func(*Handler, *answer) {
+	return func(_ *Handler, a *answer) { a.WriteString(s) }
 }
 
 // setTraceMask answers stmk: it stores the trace mask and echoes it. Troupe only reports the mask, and does not use it.
-func (w *Words) setTraceMask(a *answer) {
+func (w *Handler) setTraceMask(a *answer) {
 	if len(a.arg) != 8 {
 		return
 	}
@@ -164,16 +164,16 @@ func (w *Words) setTraceMask(a *answer) {
 	fmt.Fprint(a, mask)
 }
 
-func (w *Words) traceMask(a *answer) {
+func (w *Handler) traceMask(a *answer) {
 	fmt.Fprint(a, w.TraceMask.Load())
 }
 
-func (w *Words) resetConnections(a *answer) {
+func (w *Handler) resetConnections(a *answer) {
 	w.Metrics.ResetConnections()
 	a.WriteString("Connection stats reset.\n")
 }
 
-func (w *Words) resetServer(a *answer) {
+func (w *Handler) resetServer(a *answer) {
 	w.Metrics.ResetServer()
 	a.WriteString("Server stats reset.\n")
 }

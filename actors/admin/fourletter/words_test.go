@@ -21,7 +21,7 @@ import (
 	"troupe/wire"
 )
 
-var _ session.FourLetterWords = (*Words)(nil)
+var _ session.FourLetterWords = (*Handler)(nil)
 
 var update = flag.Bool("update", false, "write the golden files")
 
@@ -54,7 +54,7 @@ func TestWhitelist_CoversEveryFourLetterWord(t *testing.T) {
 
 // fixture returns a server in the state in which the answers of Apache ZooKeeper were recorded: there is one client
 // with a session, and the connection that sends the word.
-func fixture(t *testing.T) (*Words, *responder.TreeStats) {
+func fixture(t *testing.T) (*Handler, *responder.TreeStats) {
 	t.Helper()
 	cfg, _, err := config.Parse(strings.NewReader(zooCfg), "zoo.cfg")
 	if err != nil {
@@ -82,12 +82,12 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	observe(c.Latency.Observe, 423, 2, 150, 1, 0, 3, 1, 1)
 	w := New(&cfg, m)
 	m.Checkpoint.RecordWritten(0x80, start)
-	w.SetServer(running{})
+	w.SetServer(stubControl{})
 	w.Version = apacheVersion
 	w.Now = func() time.Time { return start.Add(90 * time.Second) }
 	w.Host = func() monitor.Host {
 		return monitor.Host{Name: "localhost", OS: "Linux", OSVersion: "6.1.0", User: "zk", HomeDir: "/home/zk", WorkingDir: "/srv",
-			TempDir: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryUsedPercent: 41, MemoryTotal: 17 << 20, OpenFiles: 21, MaxFiles: 1024, Goroutines: 34,
+			TempDir: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryUsedPercent: 41, MemoryTotal: 17 << 20, OpenFiles: 21, MaxOpenFiles: 1024, Goroutines: 34,
 			DataDirSize: 67109337, LogDirSize: 1234}
 	}
 	return w, &responder.TreeStats{Nodes: 152, Ephemerals: 1, Sessions: 1, DataSize: 1159, Watchers: 1, WatchedPaths: 3,
@@ -99,13 +99,13 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	}
 }
 
-// running is a stub of monitor.ServerControl whose methods do nothing.
-type running struct{}
+// stubControl is a stub of monitor.ServerControl whose methods do nothing.
+type stubControl struct{}
 
-func (running) RequestLead()                 {}
-func (running) Yield()                       {}
-func (running) Save()                        {}
-func (running) Log() (first, last wire.Zxid) { return 0x11, 0x97 }
+func (stubControl) RequestLead()                 {}
+func (stubControl) Yield()                       {}
+func (stubControl) Save()                        {}
+func (stubControl) Log() (first, last wire.Zxid) { return 0x11, 0x97 }
 
 // observe records latencies. pairs alternates between a duration in milliseconds and its count.
 func observe(l func(time.Duration, int), pairs ...int) {

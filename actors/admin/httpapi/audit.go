@@ -11,7 +11,7 @@ import (
 )
 
 // callerNames returns a caller's user names for logs. A digest name whose password could not be verified gets
-// responder.UnverifiedSuffix.
+// responder.UnverifiedUserSuffix.
 func callerNames(c access.Caller) (names []string) {
 	for _, id := range c.IDs {
 		name := authn.UserName(id)
@@ -19,7 +19,7 @@ func callerNames(c access.Caller) (names []string) {
 		case id.Scheme == "ip", id.Scheme == "super" && name == "": // skip identities without a user name
 			continue
 		case id.Scheme == "digest" && id.ID == c.UnverifiedDigest:
-			name += responder.UnverifiedSuffix
+			name += responder.UnverifiedUserSuffix
 		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)

@@ -35,7 +35,7 @@ type authService struct {
 func newAuthService(b *backend, origins *originPolicy) *authService {
 	s := &authService{backend: b, origins: origins, logins: newLogins()}
 	s.logins.credentials = b.o.Info.Config.WithCurrentCredentials
-	s.tickets = config.CacheUntilRotation(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openTickets(c.Secure.Login.Kerberos, b.o.Log) })
+	s.tickets = config.MemoizePerCredentials(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
 	return s
 }
 
@@ -56,11 +56,11 @@ func (s *authService) authorize(q *query) (status int, why string) {
 		}
 		return status, why
 	}
-	rules := s.rules(q.tree, q.resets)
+	rules := s.rules(q.tree, q.resetWord)
 	if why := rules.DenialReason(q.caller, q.right); why != "" {
 		return http.StatusForbidden, why
 	}
-	if rules.RequiresFullRead(q.caller, q.right) {
+	if rules.RequiresReadAccessToAll(q.caller, q.right) {
 		if all, err := s.o.CanReadAll(q.caller.IDs, treeTimeout); err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
@@ -68,7 +68,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 		}
 	}
 	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.right.IsPublic() {
-		return http.StatusForbidden, notByName
+		return http.StatusForbidden, unknownHostMessage
 	}
 	return http.StatusOK, ""
 }
@@ -77,7 +77,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 // is its equivalent four-letter word, such as srst; otherwise it is "".
 func (s *backend) rules(d *responder.TreeStats, resets string) access.Rules {
 	f := s.o.Info
-	return access.Rules{AuthRequiredBy: f.Config.RequiredAuthKey(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, ResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
+	return access.Rules{AuthRequiredByKey: f.Config.KeyRequiringAuth(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, StatsResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
 }
 
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
@@ -88,7 +88,7 @@ func (s *authService) identify(q *query) (status int, why string) {
 	scheme, credential, given := strings.Cut(header, " ")
 	user, _, _ := strings.Cut(credential, ":")
 	switch {
-	case header == "" && (q.caller.Authenticated || q.right.IsPublic() || q.right == access.Reset):
+	case header == "" && (q.caller.Authenticated || q.right.IsPublic() || q.right == access.RightResetStats):
 		return http.StatusOK, ""
 	case header == "":
 		return http.StatusUnauthorized, "Auth info is missing for the command"
@@ -120,14 +120,14 @@ func (s *authService) unauthenticated() (status int, why string) {
 // socket and console login.
 func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: caller(r)}}}
-	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsOwner(r) {
+	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsServerOwner(r) {
 		return access.Caller{IDs: append(c.IDs, wire.ID{Scheme: "super", ID: ownerName}), Authenticated: true}
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
 		ids, known := s.operators.Identities(r.Context(), *r.TLS, net.TCPAddrFromAddrPort(origin(r)))
 		c.IDs, c.Authenticated = append(c.IDs, ids...), known
 	}
-	if l := s.logins.of(r); l != nil {
+	if l := s.logins.lookup(r); l != nil {
 		c.IDs, c.Authenticated = append(c.IDs, l.ids...), true
 	}
 	return c
@@ -149,7 +149,7 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 	if !ok {
 		return s.unauthenticated()
 	}
-	named, right := s.claimedUser(q.tree, ids)
+	named, right := s.checkPrivilegedDigest(q.tree, ids)
 	if named == "" && s.needsAuthentication(q) { // the user is neither the super user nor in the root ACL, so search the other ACLs
 		named, _, _ = strings.Cut(credential, ":")
 		known, err := s.o.IsKnownUser("/", ids, treeTimeout)
@@ -159,21 +159,21 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 		right = known
 	}
 	if named != "" {
-		if status, why := s.throttle(q, named, claimed(ids), right); why != "" {
+		if status, why := s.throttle(q, named, digestIdentity(ids), right); why != "" {
 			return status, why
 		}
 	}
 	q.caller.IDs, q.caller.Authenticated = append(q.caller.IDs, ids...), q.caller.Authenticated || right
 	if !right {
-		q.caller.UnverifiedDigest = claimed(ids)
+		q.caller.UnverifiedDigest = digestIdentity(ids)
 	}
 	return http.StatusOK, ""
 }
 
 // needsAuthentication reports whether authorization depends on the caller being authenticated.
 func (s *authService) needsAuthentication(q *query) bool {
-	r := s.rules(q.tree, q.resets)
-	return r.AuthRequiredBy != "" || r.HasPrivateZnodes || q.right == access.Reset && !r.ResetIsPublic
+	r := s.rules(q.tree, q.resetWord)
+	return r.AuthRequiredByKey != "" || r.HasPrivateZnodes || q.right == access.RightResetStats && !r.StatsResetIsPublic
 }
 
 // byBasic authenticates a SASL user by HTTP Basic authentication, or the digest super user if no SASL user has that name.
@@ -237,22 +237,22 @@ func (s *authService) throttle(q *query, user, id string, right bool) (status in
 		s.logins.trust(q.out, q.Request, user)
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)
-		if s.logins.wrong(from, id) { // log each wrong password only once
+		if s.logins.recordFailure(from, id) { // log each wrong password only once
 			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", origin(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
 		}
 	}
 	return http.StatusOK, ""
 }
 
-// claimed returns the digest identity among a caller's identities.
-func claimed(ids []wire.ID) string {
+// digestIdentity returns the digest identity among a caller's identities.
+func digestIdentity(ids []wire.ID) string {
 	i := slices.IndexFunc(ids, func(id wire.ID) bool { return id.Scheme == "digest" })
 	return ids[i].ID // the digest scheme always yields a digest identity
 }
 
-// claimedUser looks up the caller's digest user name in the superDigest setting and in the root ACL. It returns that
+// checkPrivilegedDigest looks up the caller's digest user name in the superDigest setting and in the root ACL. It returns that
 // name, or "" if neither has it, and whether the caller's password hash matches.
-func (s *authService) claimedUser(d *responder.TreeStats, ids []wire.ID) (named string, right bool) {
+func (s *authService) checkPrivilegedDigest(d *responder.TreeStats, ids []wire.ID) (named string, right bool) {
 	c := s.o.Info.Config.WithCurrentCredentials()
 	known := []string{c.SuperDigest}
 	if c.SuperDigest != "" {
@@ -286,5 +286,5 @@ func caller(r *http.Request) string {
 	if !from.IsValid() {
 		return ""
 	}
-	return tlsserver.JavaAddress(from.Addr())
+	return tlsserver.FormatIPLikeJava(from.Addr())
 }

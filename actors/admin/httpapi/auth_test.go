@@ -89,7 +89,7 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 	}
 	guesses := 0
 	guess := func(cookies ...*http.Cookie) {
-		for range freeTries + 1 {
+		for range freeAttempts + 1 {
 			guesses++
 			ask(fmt.Sprint("guess", guesses), cookies...)
 		}

@@ -58,7 +58,7 @@ type readiness struct {
 func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
 	status, a := http.StatusOK, readiness{Status: "ok"}
 	a.Details.Role = s.o.Info.Mode()
-	a.Details.HasLeader = a.Details.Role != "" && a.Details.Role != monitor.ReadOnly
+	a.Details.HasLeader = a.Details.Role != "" && a.Details.Role != monitor.ModeReadOnly
 	for _, c := range s.readiness() {
 		if c.err != nil {
 			status, a.Status = http.StatusServiceUnavailable, "fail"
@@ -74,7 +74,7 @@ func replyCompact(w http.ResponseWriter, status int, answer any) {
 		panic(err) // unreachable: the struct has only strings
 	}
 	w.Header().Set("Content-Type", "application/json")
-	overload.Reply(w, status, text)
+	overload.WriteResponse(w, status, text)
 }
 
 // serveKeeperWord serves a four-letter word over HTTP. Older Keeper versions take it from the path, newer ones from the
@@ -85,7 +85,7 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 		name = r.URL.Query().Get("command")
 	}
 	right := fourletter.RequiredRight(name)
-	changes, key := right == access.RightControl || right == access.Reset, ""
+	changes, key := right == access.RightControl || right == access.RightResetStats, ""
 	if right == access.RightReadMetrics {
 		key = keeperWords + "/" + name
 	}
@@ -105,13 +105,13 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 
 // word returns the response to a four-letter word, or an error message.
 func (s *commandService) word(w http.ResponseWriter, r *http.Request, name string, right access.Right) (status int, answer string) {
-	f := &fourletter.Words{ServerInfo: s.o.Info}
+	f := &fourletter.Handler{ServerInfo: s.o.Info}
 	is, allowed := f.Lookup(name)
 	switch {
 	case !is:
 		return http.StatusBadRequest, "Invalid four letter command."
 	case !allowed && right == access.RightListPaths, // these four-letter words do not filter paths by ACL
-		s.o.Info.KeeperDenies(name):
+		s.o.Info.DeniedByKeeperAllowList(name):
 		return http.StatusForbidden, "Command is disabled. Check server settings."
 	}
 	if r.Header.Get("Authorization") == "" { // ClickHouse Keeper serves these commands without credentials
@@ -119,8 +119,8 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 		r.Header.Set("Authorization", "ip")
 	}
 	q := &query{Request: r, out: w, right: right}
-	if right == access.Reset {
-		q.resets = name
+	if right == access.RightResetStats {
+		q.resetWord = name
 	}
 	if needsStats, lists := fourletter.TreeStatsNeeded(name); needsStats || lists || right.IsAudited() {
 		var err error
@@ -129,7 +129,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 		}
 	}
 	if q.tree == nil && right.IsAudited() { // without the tree's statistics, the root ACL is unknown
-		return http.StatusServiceUnavailable, monitor.NotServing
+		return http.StatusServiceUnavailable, monitor.NotServingMessage
 	}
 	d := q.tree // saved, because authorize may replace q.tree
 	if !right.IsPublic() {

@@ -18,12 +18,12 @@ import (
 // commandService runs the admin commands, and four-letter words over HTTP.
 type commandService struct {
 	*backend
-	origins   *originPolicy
-	auth      *authService
-	queries   *overload.Pool
-	copying   sync.Mutex // held while a snapshot is taken
-	tailing   sync.Mutex // held while the WAL is streamed
-	peerUsage peerUsage
+	origins     *originPolicy
+	auth        *authService
+	queries     *overload.WorkerPool
+	snapshotMu  sync.Mutex // held while a snapshot is taken
+	walStreamMu sync.Mutex // held while the WAL is streamed
+	peerUsage   peerUsage
 	restorer
 }
 
@@ -46,9 +46,9 @@ type command struct {
 	answer  func(s *commandService, q *query, o *object)
 }
 
-// bulky reports whether a command transfers large amounts of data: a snapshot or the WAL. Such a command bypasses the
+// isBulkTransfer reports whether a command transfers large amounts of data: a snapshot or the WAL. Such a command bypasses the
 // worker pool, and has its own rate limit.
-func (c *command) bulky() bool {
+func (c *command) isBulkTransfer() bool {
 	return c.name == "snapshot" || c.name == "transactions" || c.name == "restore"
 }
 
@@ -69,14 +69,14 @@ func (c *command) key(r *http.Request) string {
 	switch {
 	case c.right == access.RightReadMetrics:
 		return r.Method + " " + c.name
-	case c.right == access.RightListPaths && anonymous(r):
+	case c.right == access.RightListPaths && isAnonymous(r):
 		return r.Method + " " + c.name + " " + caller(r) + " " + r.URL.RawQuery
 	}
 	return ""
 }
 
-// anonymous reports whether a caller has no identity but an IP address.
-func anonymous(r *http.Request) bool {
+// isAnonymous reports whether a caller has no identity but an IP address.
+func isAnonymous(r *http.Request) bool {
 	_, local := r.Context().Value(http.LocalAddrContextKey).(*local.Peer)
 	return !local && r.TLS == nil && r.Header.Get("Authorization") == "" && r.Header.Get("Cookie") == ""
 }
@@ -84,13 +84,13 @@ func anonymous(r *http.Request) bool {
 // query is the state of one HTTP request for an admin command.
 type query struct {
 	*http.Request
-	tree   *responder.TreeStats // nil unless the command needs it
-	right  access.Right         // the right that the command requires
-	resets string               // the equivalent four-letter word of a reset command; otherwise ""
-	caller access.Caller
-	out    http.ResponseWriter
-	status int
-	sent   bool // the command has already written the HTTP response
+	tree      *responder.TreeStats // nil unless the command needs it
+	right     access.Right         // the right that the command requires
+	resetWord string               // the equivalent four-letter word of a reset command; otherwise ""
+	caller    access.Caller
+	out       http.ResponseWriter
+	status    int
+	sent      bool // the command has already written the HTTP response
 }
 
 // fail sets the status and the error of the answer.
@@ -102,7 +102,7 @@ func (q *query) fail(o *object, status int, why string) {
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
 	{"configuration", []string{"conf", "config"}, treeStats, access.RightReadMetrics, (*commandService).configuration},
-	{"connection_stat_reset", []string{"crst"}, treeStats, access.Reset, (*commandService).resetConnections},
+	{"connection_stat_reset", []string{"crst"}, treeStats, access.RightResetStats, (*commandService).resetConnections},
 	{"connections", []string{"cons"}, treeStats, access.RightReadMetrics, (*commandService).connections},
 	{"dirs", nil, treeStats, access.RightReadMetrics, (*commandService).dirs},
 	{"dump", nil, lists, access.RightListPaths, (*commandService).dump},
@@ -112,7 +112,7 @@ var commands = []command{
 	{"get_trace_mask", []string{"gtmk"}, nothing, access.RightReadMetrics, (*commandService).traceMask},
 	{"handover", nil, treeStats, access.RightControl, (*commandService).handover},
 	{"hash", nil, treeStats, access.RightReadMetrics, (*commandService).hash},
-	{"hold", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestHold, q, o) }},
+	{"hold", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestPauseAutopilot, q, o) }},
 	{"initial_configuration", []string{"icfg"}, treeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
 	{"is_read_only", []string{"isro"}, treeStats, access.RightReadMetrics, (*commandService).isReadOnly},
 	{"last_snapshot", []string{"lsnp"}, treeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
@@ -120,20 +120,22 @@ var commands = []command{
 	{"leave", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestLeave, q, o) }},
 	{"log_level", nil, nothing, access.RightReadMetrics, (*commandService).logLevel},
 	{"monitor", []string{"mntr"}, nothing, access.RightReadMetrics, (*commandService).monitor},
-	{"observer_connection_stat_reset", []string{"orst"}, treeStats, access.Reset, (*commandService).resetObservers},
+	{"observer_connection_stat_reset", []string{"orst"}, treeStats, access.RightResetStats, (*commandService).resetObservers},
 	{"observers", []string{"obsr"}, treeStats, access.RightReadMetrics, (*commandService).observers},
 	{"reload", nil, nothing, access.RightControl, (*commandService).reload},
 	{"restore", []string{"rest"}, treeStats, access.RightRestore, (*commandService).restore},
-	{"resume", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestResume, q, o) }},
+	{"resume", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) {
+		s.requestMembership(peermsg.RequestResumeAutopilot, q, o)
+	}},
 	{"ruok", nil, treeStats, access.RightReadMetrics, func(*commandService, *query, *object) {}},
 	{"server_stats", []string{"srvr"}, treeStats, access.RightReadMetrics, (*commandService).serverStats},
 	{"servers", nil, nothing, access.RightReadMetrics, (*commandService).listServers},
 	{"sessions", nil, treeStats, access.RightListPaths, (*commandService).sessions},
 	{"set_log_level", nil, nothing, access.RightControl, (*commandService).setLogLevel},
-	{"set_trace_mask", []string{"stmk"}, nothing, access.Reset, (*commandService).setTraceMask},
+	{"set_trace_mask", []string{"stmk"}, nothing, access.RightResetStats, (*commandService).setTraceMask},
 	{"shed_connections", []string{"shed"}, treeStats, access.RightControl, (*commandService).shedConnections},
 	{"snapshot", []string{"snap"}, treeStats, access.RightReadAll, (*commandService).snapshot},
-	{"stat_reset", []string{"srst"}, treeStats, access.Reset, (*commandService).resetStats},
+	{"stat_reset", []string{"srst"}, treeStats, access.RightResetStats, (*commandService).resetStats},
 	{"stats", []string{"stat"}, treeStats, access.RightReadMetrics, (*commandService).stats},
 	{"system_properties", []string{"sysp"}, nothing, access.RightReadMetrics, (*commandService).systemProperties},
 	{"top", nil, treeStats, access.RightListPaths, (*commandService).top},
@@ -169,10 +171,10 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 		o.put("command", name)
 		o.put("error", "Unknown command: "+name)
 		s.front.RunEvictable(r, func() { replyJSON(w, http.StatusOK, o) })
-	case c.right == access.Reset && (crossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
+	case c.right == access.RightResetStats && (crossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
-	case c.bulky():
-		s.front.RunUnevictable(r, func() { s.command(w, r, c) })
+	case c.isBulkTransfer():
+		s.front.RunProtectedFromEviction(r, func() { s.command(w, r, c) })
 	default:
 		s.serve(w, r, s.queries, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	}
@@ -180,9 +182,9 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 
 func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *command) {
 	q, o := &query{Request: r, out: w, status: http.StatusOK, right: c.right}, object{}
-	if c.right == access.Reset {
-		if q.resets = c.aliases[0]; q.resets == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
-			q.resets = "crst"
+	if c.right == access.RightResetStats {
+		if q.resetWord = c.aliases[0]; q.resetWord == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
+			q.resetWord = "crst"
 		}
 	}
 	if s.run(c, q, &o); !q.sent {
@@ -192,7 +194,7 @@ func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *comm
 
 func replyJSON(w http.ResponseWriter, status int, o object) {
 	w.Header().Set("Content-Type", "application/json")
-	overload.Reply(w, status, encode(o))
+	overload.WriteResponse(w, status, encode(o))
 }
 
 // run validates and authorizes a request, and then executes the command.
@@ -219,7 +221,7 @@ func (s *commandService) run(c *command, q *query, o *object) {
 			return
 		}
 		if q.tree == nil || s.o.Info.Mode() == "" {
-			o.put("error", monitor.NotServing)
+			o.put("error", monitor.NotServingMessage)
 			return
 		}
 	}
@@ -260,5 +262,5 @@ func (s *commandService) links(w http.ResponseWriter) {
 		fmt.Fprintf(&b, "<a href=\"%s/%s\">%s</a>\n<br/>\n", s.o.Info.Config.Admin.CommandURL, c.name, c.name)
 	}
 	w.Header().Set("Content-Type", "text/html;charset=utf-8")
-	overload.Reply(w, http.StatusOK, []byte(b.String()))
+	overload.WriteResponse(w, http.StatusOK, []byte(b.String()))
 }

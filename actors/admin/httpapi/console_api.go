@@ -18,9 +18,9 @@ import (
 	"troupe/wire/client"
 )
 
-// editTime is the timeout of a znode change made in the web console. editSession is the timeout of the short-lived
+// editTimeout is the timeout of a znode change made in the web console. editSessionTimeout is the timeout of the short-lived
 // ZooKeeper session that makes the change.
-const editTime, editSession = 10 * time.Second, 10 * time.Second
+const editTimeout, editSessionTimeout = 10 * time.Second, 10 * time.Second
 
 // Routes of the console's backend.
 const (
@@ -36,13 +36,13 @@ type consoleService struct {
 	*backend
 	origins *originPolicy
 	auth    *authService
-	edits   *overload.Pool
+	edits   *overload.WorkerPool
 	sizes   *sizeScanner
 	history *metricsHistory
 }
 
 func newConsoleService(b *backend, origins *originPolicy, auth *authService) *consoleService {
-	return &consoleService{backend: b, origins: origins, auth: auth, edits: overload.NewPool(poolSize),
+	return &consoleService{backend: b, origins: origins, auth: auth, edits: overload.NewWorkerPool(poolSize),
 		sizes: &sizeScanner{measure: b.o.MeasureSizes}, history: newMetricsHistory()}
 }
 
@@ -98,7 +98,7 @@ func (s *consoleService) refuseSize(w http.ResponseWriter) {
 func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request) {
 	var o object
 	o.put("user", nil)
-	if l := s.auth.logins.of(r); l != nil {
+	if l := s.auth.logins.lookup(r); l != nil {
 		o = object{{"user", l.user}}
 	} else if c := s.auth.connectionIdentity(r); c.Authenticated {
 		o = object{{"user", strings.Join(callerNames(c), ", ")}}
@@ -169,13 +169,13 @@ func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
 func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c access.Caller) {
 	q, o := &query{Request: r, out: w, status: http.StatusOK, caller: c}, object{}
 	if may := s.show(q, &o); may != 0 {
-		o.put("may", granted(may))
+		o.put("may", permissionNames(may))
 	}
 	replyJSON(w, q.status, o)
 }
 
-// granted returns the names of the permissions in a mask, except read, for the web console.
-func granted(may wire.Perm) (names []string) {
+// permissionNames returns the names of the permissions in a mask, except read, for the web console.
+func permissionNames(may wire.Perm) (names []string) {
 	for _, one := range []struct {
 		perm wire.Perm
 		name string
@@ -236,9 +236,9 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 }
 
 func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids []wire.ID) error {
-	ctx, cancel := context.WithTimeout(r.Context(), editTime)
+	ctx, cancel := context.WithTimeout(r.Context(), editTimeout)
 	defer cancel()
-	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSession,
+	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSessionTimeout,
 		Dial: func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids[1:]) }}) // ids[0], the IP identity, is omitted because the server adds it
 	if err != nil {
 		return err

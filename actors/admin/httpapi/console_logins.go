@@ -80,8 +80,8 @@ func (l *logins) begin(user string, ids []wire.ID) (token string) {
 	return token
 }
 
-// of returns the login session that the request's cookie identifies, or nil if there is none or it has expired.
-func (l *logins) of(r *http.Request) *consoleLogin {
+// lookup returns the login session that the request's cookie identifies, or nil if there is none or it has expired.
+func (l *logins) lookup(r *http.Request) *consoleLogin {
 	c, err := r.Cookie(loginCookie)
 	if err != nil {
 		return nil
@@ -131,12 +131,12 @@ func (l *logins) succeeded(from source) {
 	l.backoff.succeeded(from, l.now())
 }
 
-// wrong records a failed login with the credential that id identifies. It returns false if the client is throttled
+// recordFailure records a failed login with the credential that id identifies. It returns false if the client is throttled
 // already or has sent the same credential before.
-func (l *logins) wrong(from source, id string) bool {
+func (l *logins) recordFailure(from source, id string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.backoff.wrong(from, id, l.now())
+	return l.backoff.recordFailure(from, id, l.now())
 }
 
 // wait returns how long a client is still throttled after failed logins.

@@ -21,18 +21,18 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	l.now = func() time.Time { return now }
 	idle, busy := l.begin("a", []wire.ID{{Scheme: "digest", ID: "a:x"}}), l.begin("b", nil)
 	for range int(maxLoginAge/idleLogin) * 2 {
-		if now = now.Add(idleLogin/2 + 1); l.of(with(busy)) == nil {
+		if now = now.Add(idleLogin/2 + 1); l.lookup(with(busy)) == nil {
 			break
 		}
 	}
-	if l.of(with(idle)) != nil || l.of(with(busy)) != nil || l.of(with("")) != nil || l.of(&http.Request{}) != nil {
+	if l.lookup(with(idle)) != nil || l.lookup(with(busy)) != nil || l.lookup(with("")) != nil || l.lookup(&http.Request{}) != nil {
 		t.Error("an expired or unknown login token is still accepted")
 	}
 	third := l.begin("c", nil)
-	if got := l.of(with(third)); got == nil || got.user != "c" {
+	if got := l.lookup(with(third)); got == nil || got.user != "c" {
 		t.Errorf("login = %+v, want that of user c", got)
 	}
-	if l.end(with(third)); l.of(with(third)) != nil {
+	if l.end(with(third)); l.lookup(with(third)) != nil {
 		t.Error("the login token is still accepted after logout")
 	}
 	first := l.begin("", nil)
@@ -40,7 +40,7 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	for range maxLogins {
 		l.begin("", nil)
 	}
-	if len(l.all) != maxLogins || l.of(with(first)) != nil {
+	if len(l.all) != maxLogins || l.lookup(with(first)) != nil {
 		t.Errorf("got %d logins, want %d, without the oldest", len(l.all), maxLogins)
 	}
 }
@@ -52,7 +52,7 @@ func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	l.now = func() time.Time { return now }
 	at := func(address string) source { return source{network: clientNetwork(netip.MustParseAddr(address))} }
 	bad, near, good := at("2001:db8::1"), at("2001:db8::2"), at("10.0.0.1")
-	for range freeTries {
+	for range freeAttempts {
 		if l.attempt(bad) != 0 {
 			t.Error("one of the first failed logins is delayed, want no delay")
 		}
@@ -71,16 +71,16 @@ func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 		now = now.Add(want * time.Second)
 	}
 	now = now.Add(backoffResetAfter + 1)
-	for range freeTries {
+	for range freeAttempts {
 		if l.attempt(bad) != 0 {
 			t.Error("a login is throttled for failures that should have been forgotten")
 		}
 	}
-	for i := range 2 * maxFailing {
+	for i := range 2 * maxTrackedClients {
 		l.attempt(source{network: clientNetwork(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))})
 	}
-	if len(l.backoff.failing) > maxFailing+1 {
-		t.Errorf("the backoff tracks %d addresses, want at most %d", len(l.backoff.failing), maxFailing+1)
+	if len(l.backoff.failing) > maxTrackedClients+1 {
+		t.Errorf("the backoff tracks %d addresses, want at most %d", len(l.backoff.failing), maxTrackedClients+1)
 	}
 }
 
@@ -97,8 +97,8 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 			l.succeeded(source{})
 		}
 	}
-	if guesses != freeTries+1 {
-		t.Errorf("%d guesses were allowed without delay, want %d", guesses, freeTries+1)
+	if guesses != freeAttempts+1 {
+		t.Errorf("%d guesses were allowed without delay, want %d", guesses, freeAttempts+1)
 	}
 	guesses = 0
 	for range int(backoffResetAfter / time.Second) {
@@ -124,13 +124,13 @@ func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 	guesser := func(i int) source {
 		return at(netip.AddrFrom16([16]byte{0x20, 0x01, 0x0d, 0xb8, 0, byte(i >> 16), byte(i >> 8), byte(i)}))
 	}
-	for i := range maxFailing + 2*freeTries {
-		l.wrong(guesser(i), fmt.Sprint("super:guess", i))
+	for i := range maxTrackedClients + 2*freeAttempts {
+		l.recordFailure(guesser(i), fmt.Sprint("super:guess", i))
 	}
-	if l.wait(guesser(2*maxFailing)) <= 0 {
+	if l.wait(guesser(2*maxTrackedClients)) <= 0 {
 		t.Error("another address in the attacker's network is not throttled")
 	}
-	client := guesser(3 * maxFailing)
+	client := guesser(3 * maxTrackedClients)
 	client.trusted = "super"
 	for what, c := range map[string]source{
 		"in another network": at(netip.MustParseAddr("10.0.0.1")), "with IPv6": at(netip.MustParseAddr("2001:db9::1")), "known": client,
@@ -140,9 +140,9 @@ func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 		}
 	}
 	for i := range 1 << 16 {
-		l.wrong(at(netip.AddrFrom4([4]byte{byte(i >> 8), byte(i), 1, 1})), fmt.Sprint("super:other", i))
+		l.recordFailure(at(netip.AddrFrom4([4]byte{byte(i >> 8), byte(i), 1, 1})), fmt.Sprint("super:other", i))
 	}
-	if len(l.backoff.failing) > 2*maxFailing+1 {
-		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failing), 2*maxFailing+1)
+	if len(l.backoff.failing) > 2*maxTrackedClients+1 {
+		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failing), 2*maxTrackedClients+1)
 	}
 }

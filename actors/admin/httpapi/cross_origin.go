@@ -12,8 +12,8 @@ import (
 
 const (
 	fromElsewhere = "cross-origin requests are refused. If the page is this server's console behind a proxy, set admin.hostNames in the zoo.cfg"
-	// notByName is the error for a browser request with an unknown Host header, which may be DNS rebinding.
-	notByName = "the host name in the browser's address is unknown to this server, and is refused to prevent DNS rebinding: " +
+	// unknownHostMessage is the error for a browser request with an unknown Host header, which may be DNS rebinding.
+	unknownHostMessage = "the host name in the browser's address is unknown to this server, and is refused to prevent DNS rebinding: " +
 		"use the server's IP address or its host name, authenticate, or set admin.hostNames in the zoo.cfg"
 )
 
@@ -34,8 +34,8 @@ func (s *originPolicy) crossOriginError(r *http.Request) string {
 	// Health checks are exempt too: some probes pose as browsers, and the response is harmless.
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	health := slices.Contains([]string{"/livez", "/readyz", keeperReady}, s.canonicalPath(r.URL.Path))
-	if local != nil && local.IP.IsLoopback() && !health && browser(r) && !s.isOwnHost(r.Host) {
-		return notByName
+	if local != nil && local.IP.IsLoopback() && !health && isBrowser(r) && !s.isOwnHost(r.Host) {
+		return unknownHostMessage
 	}
 	return ""
 }
@@ -55,12 +55,12 @@ func (s *originPolicy) sameOrigin(origin string, r *http.Request) bool {
 //
 // HTTPS requests are safe, since the browser has verified the host name. Clients other than browsers may use any name.
 func (s *originPolicy) maybeRebound(r *http.Request) bool {
-	return r.TLS == nil && browser(r) && !s.isOwnHost(r.Host)
+	return r.TLS == nil && isBrowser(r) && !s.isOwnHost(r.Host)
 }
 
-// browser reports whether a request comes from a browser. Scripts in a page can change some of these headers, but
+// isBrowser reports whether a request comes from a browser. Scripts in a page can change some of these headers, but
 // remove none. Node.js sends Sec-Fetch-Mode alone, which browsers never do.
-func browser(r *http.Request) bool {
+func isBrowser(r *http.Request) bool {
 	if r.Header.Get("Sec-Fetch-Mode") != "" && r.Header.Get("Sec-Fetch-Site") == "" {
 		return false
 	}
@@ -88,7 +88,7 @@ func (s *originPolicy) isOwnHost(host string) bool {
 	if _, err := netip.ParseAddr(host); err == nil || host == "" || host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		return true
 	}
-	if slices.Contains(s.configured(), host) {
+	if slices.Contains(s.configuredHosts(), host) {
 		return true
 	}
 	name, err := os.Hostname()
@@ -98,11 +98,11 @@ func (s *originPolicy) isOwnHost(host string) bool {
 		return err == nil
 	}
 	label, domain, _ := strings.Cut(host, ".")
-	return label == short && slices.Contains(searched("/etc/resolv.conf"), domain)
+	return label == short && slices.Contains(searchDomains("/etc/resolv.conf"), domain)
 }
 
-// configured returns the host names in the configuration and in the membership.
-func (s *originPolicy) configured() (names []string) {
+// configuredHosts returns the host names in the configuration and in the membership.
+func (s *originPolicy) configuredHosts() (names []string) {
 	c := s.o.Info.Config
 	names = append(slices.Clone(c.Admin.HostNames), strings.ToLower(c.Admin.Address), strings.ToLower(c.ClientAddress))
 	for _, one := range s.o.Info.ActiveConfig().Servers {
@@ -114,8 +114,8 @@ func (s *originPolicy) configured() (names []string) {
 	return names
 }
 
-// searched returns the search domains in a resolver's configuration.
-func searched(file string) (domains []string) {
+// searchDomains returns the search domains in a resolver's configuration.
+func searchDomains(file string) (domains []string) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil // an unreadable resolv.conf has no search domains

@@ -85,7 +85,7 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 		r.Header.Set("Sec-Fetch-Site", "cross-site")
 		r.Header.Set("Sec-Fetch-Mode", "navigate")
 		w := httptest.NewRecorder()
-		if c.right != access.Reset {
+		if c.right != access.RightResetStats {
 			continue
 		}
 		if s.route(w, r); w.Code != http.StatusForbidden {
@@ -142,7 +142,7 @@ func TestSearchDomains_AreReadFromResolvConf(t *testing.T) {
 	if err := os.WriteFile(file, []byte("# search no.example\nnameserver 10.0.0.53\nsearch Example.com\tsvc.cluster.local\noptions ndots:5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := searched(file); !slices.Equal(got, []string{"example.com", "svc.cluster.local"}) {
+	if got := searchDomains(file); !slices.Equal(got, []string{"example.com", "svc.cluster.local"}) {
 		t.Errorf("search domains = %q, want example.com and svc.cluster.local", got)
 	}
 }

@@ -51,14 +51,14 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "want GET", http.StatusMethodNotAllowed)
 		return
 	}
-	s.front.RunUnevictable(r, func() {
-		anonymous := r.Header.Get("Authorization") == ""
-		if anonymous { // 'go tool pprof' sends no credentials, so the caller's address decides
+	s.front.RunProtectedFromEviction(r, func() {
+		isAnonymous := r.Header.Get("Authorization") == ""
+		if isAnonymous { // 'go tool pprof' sends no credentials, so the caller's address decides
 			r.Header.Set("Authorization", "ip")
 		}
 		q := &query{Request: r, out: w, right: access.RightDiagnose}
 		if status, why := s.auth.authorize(q); why != "" {
-			if anonymous && status == http.StatusForbidden {
+			if isAnonymous && status == http.StatusForbidden {
 				status = http.StatusUnauthorized
 				s.auth.challenge(w)
 			}
@@ -74,7 +74,7 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, debugPath+"/pprof/") && r.URL.Query().Get("debug") == "" && string(body) != debugIndex {
 			w.Header().Set("Content-Type", "application/octet-stream")
 		}
-		s.front.RunEvictable(r, func() { overload.Reply(w, http.StatusOK, body) })
+		s.front.RunEvictable(r, func() { overload.WriteResponse(w, http.StatusOK, body) })
 	})
 }
 

@@ -13,8 +13,8 @@ import (
 	"troupe/wire"
 )
 
-// lookupTime is the timeout for resolving a member's host name.
-const lookupTime = time.Second
+// lookupTimeout is the timeout for resolving a member's host name.
+const lookupTimeout = time.Second
 
 func (s *commandService) leader(q *query, o *object) {
 	f := s.o.Info
@@ -23,7 +23,7 @@ func (s *commandService) leader(q *query, o *object) {
 		return
 	}
 	id := wire.ServerID(f.Metrics.Ensemble.Leader.Load())
-	o.put("is_leader", f.Mode() == monitor.Leader)
+	o.put("is_leader", f.Mode() == monitor.ModeLeader)
 	o.put("leader_id", int64(id))
 	host := ""
 	for _, one := range f.ActiveConfig().Servers {
@@ -36,7 +36,7 @@ func (s *commandService) leader(q *query, o *object) {
 
 // address returns the IP address of a host, or its name if no address is found.
 func address(ctx context.Context, host string) string {
-	ctx, cancel := context.WithTimeout(ctx, lookupTime)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if found, err := net.DefaultResolver.LookupHost(ctx, host); err == nil && len(found) > 0 {
 		return found[0]
@@ -46,7 +46,7 @@ func address(ctx context.Context, host string) string {
 
 func (s *commandService) observers(_ *query, o *object) {
 	synced := int64(0)
-	if s.o.Info.Mode() == monitor.Leader {
+	if s.o.Info.Mode() == monitor.ModeLeader {
 		synced = s.o.Info.Metrics.Ensemble.SyncedObservers.Load()
 	}
 	o.put("synced_observers", synced)
@@ -110,7 +110,7 @@ func (s *commandService) zabState(_ *query, o *object) {
 	}
 	self, applied := f.ActiveConfig().Self(), wire.Zxid(f.Metrics.AppliedZxid.Load())
 	o.put("myid", int64(f.Config.MyID))
-	o.put("is_leader", f.Mode() == monitor.Leader)
+	o.put("is_leader", f.Mode() == monitor.ModeLeader)
 	o.put("quorum_address", addresses(self, quorumPort))
 	o.put("election_address", addresses(self, electionPort))
 	o.put("client_address", s.clientAddress(self))

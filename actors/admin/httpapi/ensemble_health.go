@@ -55,7 +55,7 @@ func (s *probeService) serveHealth(w http.ResponseWriter, r *http.Request) {
 		status = http.StatusServiceUnavailable
 	}
 	w.Header().Set("Content-Type", "application/json")
-	overload.Reply(w, status, append(body, '\n'))
+	overload.WriteResponse(w, status, append(body, '\n'))
 }
 
 // satisfies reports whether the ensemble meets the conditions in the URL parameters of /health. An unknown parameter is
@@ -101,7 +101,7 @@ func (s *commandService) finalize(q *query, o *object) {
 	r := s.o.Info.Health(q.tree)
 	done := r.ClusterVersion >= schema.MaxClusterVersion
 	if !done {
-		if err := r.CanFinalize(schema.MaxClusterVersion); err != nil {
+		if err := r.CanFinalizeUpgrade(schema.MaxClusterVersion); err != nil {
 			q.fail(o, http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())
 			return
 		}
@@ -117,7 +117,7 @@ func (s *commandService) finalize(q *query, o *object) {
 // follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
 // leader already.
 func (s *commandService) transferLeadership(q *query, o *object) {
-	if !q.caller.Authenticated && (s.o.Info.KeeperDenies("rqld") || s.o.Info.KeeperDenies("ydld")) { // the command does what those words do
+	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) { // the command does what those words do
 		s.audit(q.Request, q.caller, "transferLeadership", true)
 		q.fail(o, http.StatusForbidden, "Not authorized: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 		return
@@ -130,7 +130,7 @@ func (s *commandService) transferLeadership(q *query, o *object) {
 			return
 		}
 	}
-	to, err := r.TransferTarget(to)
+	to, err := r.LeadershipTransferTarget(to)
 	if err != nil {
 		q.fail(o, http.StatusConflict, "leadership cannot be transferred: "+err.Error())
 		return

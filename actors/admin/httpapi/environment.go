@@ -34,7 +34,7 @@ func (s *commandService) environment(_ *query, o *object) {
 }
 
 func (s *commandService) isReadOnly(_ *query, o *object) {
-	o.put("read_only", s.o.Info.Mode() == monitor.ReadOnly)
+	o.put("read_only", s.o.Info.Mode() == monitor.ModeReadOnly)
 }
 
 // initialConfiguration shows the zoo.cfg of a standalone server. For a member of an ensemble it shows null, as

@@ -14,8 +14,8 @@ import (
 // negotiate is the HTTP scheme by which browsers and curl authenticate with a Kerberos ticket (RFC 4559).
 const negotiate = "Negotiate"
 
-// openTickets loads the server's keytab. It returns nil without Kerberos.
-func openTickets(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
+// openKerberos loads the server's keytab. It returns nil without Kerberos.
+func openKerberos(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
 	if k == nil {
 		return nil
 	}

@@ -15,17 +15,17 @@ import (
 //
 // The backoff is reset after ten minutes without an attempt.
 const (
-	freeTries                = 3 // failed logins that cause no delay
+	freeAttempts             = 3 // failed logins that cause no delay
 	firstDelay, longestDelay = time.Second, 30 * time.Second
 	backoffResetAfter        = 10 * time.Minute
 )
 
-// maxFailing is the number of clients whose failed logins are counted individually. An attacker may have thousands of
+// maxTrackedClients is the number of clients whose failed logins are counted individually. An attacker may have thousands of
 // addresses, so further clients are aggregated by network and, beyond twice this number, into one entry.
-const maxFailing = 5000
+const maxTrackedClients = 5000
 
-// maxWrong is how many wrong credentials are remembered per client, to recognize repetitions.
-const maxWrong = 8
+// maxWrongCredentials is how many wrong credentials are remembered per client, to recognize repetitions.
+const maxWrongCredentials = 8
 
 // source is the key by which failed logins are counted and throttled.
 type source struct {
@@ -61,7 +61,7 @@ type failures struct {
 // attempt returns how long a source must wait before its next login. If that is 0, the attempt counts as failed until
 // succeeded is called, so that parallel attempts cannot bypass the backoff.
 func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
-	if d.failing[from] == nil && len(d.failing) >= maxFailing && now.Sub(d.swept) > firstDelay {
+	if d.failing[from] == nil && len(d.failing) >= maxTrackedClients && now.Sub(d.swept) > firstDelay {
 		d.forget(now)
 	}
 	from = d.countedAs(from)
@@ -77,7 +77,7 @@ func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
 		f.tries, f.delay = 0, 0
 	}
 	f.last = now
-	if f.tries++; f.tries > freeTries {
+	if f.tries++; f.tries > freeAttempts {
 		f.delay = min(max(2*f.delay, firstDelay), longestDelay)
 	}
 	return 0
@@ -100,16 +100,16 @@ func (d *backoff) succeeded(from source, now time.Time) {
 	f.last = now.Add(-f.delay) // so that the next login does not wait
 }
 
-// wrong records a wrong credential as a failed attempt. It returns false if the source is in backoff or has sent the
+// recordFailure records a wrong credential as a failed attempt. It returns false if the source is in backoff or has sent the
 // same credential before: a script that repeats an outdated password is not guessing.
-func (d *backoff) wrong(from source, id string, now time.Time) bool {
+func (d *backoff) recordFailure(from source, id string, now time.Time) bool {
 	f := d.failing[d.countedAs(from)]
 	known := f != nil && now.Sub(f.last) <= backoffResetAfter && slices.Contains(f.wrong, id)
 	if known || d.attempt(from, now) > 0 {
 		return false
 	}
 	if f = d.failing[d.countedAs(from)]; f != nil {
-		f.wrong = append(f.wrong[max(len(f.wrong)+1-maxWrong, 0):], id)
+		f.wrong = append(f.wrong[max(len(f.wrong)+1-maxWrongCredentials, 0):], id)
 	}
 	return true
 }
@@ -125,10 +125,10 @@ func (d *backoff) wait(from source, now time.Time) time.Duration {
 func (f *failures) wait(now time.Time) time.Duration { return f.last.Add(f.delay).Sub(now) }
 
 // countedAs returns the key under which a client's failed logins are counted. Each client has its own key until
-// maxFailing clients are tracked; after that, a new client such as 10.1.2.3 counts as 10.1.0.0/16. A distributed attack
+// maxTrackedClients clients are tracked; after that, a new client such as 10.1.2.3 counts as 10.1.0.0/16. A distributed attack
 // therefore delays only logins from the attacker's networks, and never a client with trustedCookie.
 func (d *backoff) countedAs(from source) source {
-	if d.failing[from] != nil || len(d.failing) < maxFailing {
+	if d.failing[from] != nil || len(d.failing) < maxTrackedClients {
 		return from
 	}
 	bits := 32 // the size of an ISP's IPv6 allocation
@@ -136,7 +136,7 @@ func (d *backoff) countedAs(from source) source {
 		bits = 16
 	}
 	from.network, _ = from.network.Addr().Prefix(bits) // yields the zero prefix for an invalid address
-	if d.failing[from] == nil && len(d.failing) >= 2*maxFailing {
+	if d.failing[from] == nil && len(d.failing) >= 2*maxTrackedClients {
 		from.network = netip.Prefix{}
 	}
 	return from

@@ -22,10 +22,10 @@ func (s *commandService) listServers(_ *query, o *object) {
 	f := s.o.Info
 	learners, at := f.Metrics.LearnerReports.Load()
 	leader, led := wire.ServerID(f.Metrics.Ensemble.Leader.Load()), wire.ServerID(f.Metrics.Ensemble.LastLeader.Load())
-	if all, when, by := f.Metrics.LearnerReports.Last(); leader == wire.Nobody && led != f.Config.MyID && all != nil {
+	if all, when, by := f.Metrics.LearnerReports.LastFromAnyLeader(); leader == wire.Nobody && led != f.Config.MyID && all != nil {
 		learners, at, led = all, when, by // use the last report received, which may be from an earlier leader
 	}
-	told := f.Mode() == monitor.Leader || learners != nil || leader == wire.Nobody && led == f.Config.MyID // a leader always has a report, which is empty if it has no learners
+	told := f.Mode() == monitor.ModeLeader || learners != nil || leader == wire.Nobody && led == f.Config.MyID // a leader always has a report, which is empty if it has no learners
 	if !f.Config.Ensemble() {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}
@@ -71,7 +71,7 @@ func (s *commandService) member(one serverlist.Server, leader, led wire.ServerID
 	o.put("leads", one.ID == leader)
 	o.put("led", leader == wire.Nobody && one.ID == led)
 	if told, there := s.o.Info.Metrics.Ensemble.AdminURLs.Load(one.ID); there {
-		o.put("console", consoleOf(one, told.(string)))
+		o.put("console", consoleURL(one, told.(string)))
 	}
 	if !known || one.ID == leader || leader == wire.Nobody && one.ID == led {
 		return o
@@ -89,9 +89,9 @@ func progress(t peermsg.LearnerProgress) object {
 		{"behind_ms", time.Duration(t.LagNanos).Milliseconds()}}
 }
 
-// consoleOf returns the URL of another member's web console, derived from the admin URL that the member has advertised.
+// consoleURL returns the URL of another member's web console, derived from the admin URL that the member has advertised.
 // It returns nil if that member's admin server listens only on loopback.
-func consoleOf(one serverlist.Server, told string) any {
+func consoleURL(one serverlist.Server, told string) any {
 	u, err := url.Parse(told)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {
 		return nil

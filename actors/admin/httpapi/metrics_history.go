@@ -37,11 +37,11 @@ type metricsHistory struct {
 
 func newMetricsHistory() *metricsHistory { return &metricsHistory{ended: make(chan struct{})} }
 
-// follow samples the counters until close is called.
-func (c *metricsHistory) follow(l *metrics.RequestLatency) {
+// run samples the counters until close is called.
+func (c *metricsHistory) run(l *metrics.RequestLatency) {
 	ticks := time.NewTicker(sampleInterval)
 	defer ticks.Stop()
-	var interval metrics.QuantileInterval
+	var interval metrics.IntervalQuantiles
 	for {
 		reads, updates := l.Reads.Totals(), l.Updates.Totals()
 		c.add(requestSample{time.Now(), reads.Count + updates.Count, reads.Sum + updates.Sum, updates.Count,

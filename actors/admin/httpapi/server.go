@@ -71,16 +71,16 @@ type Server struct {
 	debug      *debugService
 
 	metrics http.Handler
-	console http.Handler   // the console's static files
-	queries *overload.Pool // worker pool for metrics, shared with commands
-	probes  *overload.Pool // worker pool for health checks, which must not queue behind commands
+	console http.Handler         // the console's static files
+	queries *overload.WorkerPool // worker pool for metrics, shared with commands
+	probes  *overload.WorkerPool // worker pool for health checks, which must not queue behind commands
 }
 
 // New returns a server that does not listen yet.
 func New(o Options) *Server {
 	b := newBackend(o)
 	s := &Server{backend: b, origins: &originPolicy{b}, prober: newProbeService(b), console: console.New(o.Info.Config.Admin.CommandURL),
-		queries: overload.NewPool(poolSize), probes: overload.NewPool(poolSize)}
+		queries: overload.NewWorkerPool(poolSize), probes: overload.NewWorkerPool(poolSize)}
 	s.auth = newAuthService(b, s.origins)
 	s.commands = &commandService{backend: b, origins: s.origins, auth: s.auth, queries: s.queries}
 	s.consoleAPI = newConsoleService(b, s.origins, s.auth)
@@ -93,7 +93,7 @@ func New(o Options) *Server {
 func (s *Server) Listen() (net.Addr, error) {
 	at, err := s.listen()
 	if err == nil {
-		go s.consoleAPI.history.follow(&s.o.Info.Metrics.Latency)
+		go s.consoleAPI.history.run(&s.o.Info.Metrics.Latency)
 	}
 	return at, err
 }
@@ -122,7 +122,7 @@ func (s *Server) ListenUnixSocket() error {
 // ListenMetrics opens the metrics port.
 func (s *Server) ListenMetrics() (net.Addr, error) {
 	c := s.o.Info.Config.Exporter
-	return s.front.Listen(s.o.Info.Config.ExporterBinding(c.Port), nil, s.scrape)
+	return s.front.Listen(s.o.Info.Config.PrometheusBinding(c.Port), nil, s.scrape)
 }
 
 // ListenMetricsHTTPS opens the HTTPS metrics port.
@@ -132,7 +132,7 @@ func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.front.Listen(s.o.Info.Config.ExporterBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, RejectPlaintext: true}, s.scrape)
+	return s.front.Listen(s.o.Info.Config.PrometheusBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, RejectPlaintext: true}, s.scrape)
 }
 
 // Close closes the ports, and aborts requests that take longer than a second.
@@ -148,7 +148,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Strict-Transport-Security", hstsPolicy)
 	}
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is {
-		if p.AddServerProof(w, r); !s.o.Info.Config.Admin.Enabled && !p.IsOwner(r) {
+		if p.AnswerChallenge(w, r); !s.o.Info.Config.Admin.Enabled && !p.IsServerOwner(r) {
 			http.Error(w, "admin.enableServer=false: only the server's own user and root may use its local socket", http.StatusForbidden)
 			return
 		}

@@ -10,9 +10,9 @@ import (
 	"troupe/persistence/snapshot"
 )
 
-// snapshotTime is how long a checkpoint may take, and readTime how long a client may take to read a
+// snapshotTimeout is how long a checkpoint may take, and snapshotReadTimeout how long a client may take to read a
 // snapshot.
-const snapshotTime, readTime = time.Minute, time.Hour
+const snapshotTimeout, snapshotReadTimeout = time.Minute, time.Hour
 
 // digestHeader is the response header with the digest of the data tree at last_zxid, in hex. A backup stores the digest
 // in order to verify the data later.
@@ -22,14 +22,14 @@ const digestHeader = "Troupe-Data-Digest"
 // server. One snapshot runs at a time.
 func (s *commandService) snapshot(q *query, o *object) {
 	count, log := &s.o.Info.Metrics.Snapshots, s.o.Log
-	if !s.copying.TryLock() {
+	if !s.snapshotMu.TryLock() {
 		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
-	defer s.copying.Unlock()
-	e, err := s.o.Snapshot(snapshotTime)
-	var size length
+	defer s.snapshotMu.Unlock()
+	e, err := s.o.Snapshot(snapshotTimeout)
+	var size byteCounter
 	var digest uint64
 	if err == nil {
 		defer e.Close()
@@ -54,22 +54,22 @@ func (s *commandService) snapshot(q *query, o *object) {
 }
 
 // stream sends a snapshot with a Content-Length, so that the client detects truncation.
-func (s *commandService) stream(q *query, e *snapshot.Export, size length) {
+func (s *commandService) stream(q *query, e *snapshot.Export, size byteCounter) {
 	h := q.out.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(int64(size), 10))
-	overload.SetWriteTimeout(q.out, readTime)
+	overload.SetWriteTimeout(q.out, snapshotReadTimeout)
 	if err := takeover.StreamSnapshot(q.out, e); err != nil {
 		s.o.Info.Metrics.Snapshots.Errors.Add(1)
 		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("snapshot download interrupted")
 	}
 }
 
-// length is an io.Writer that discards its input and counts the bytes.
-type length int64
+// byteCounter is an io.Writer that discards its input and counts the bytes.
+type byteCounter int64
 
 // Write implements io.Writer.
-func (n *length) Write(b []byte) (int, error) {
-	*n += length(len(b))
+func (n *byteCounter) Write(b []byte) (int, error) {
+	*n += byteCounter(len(b))
 	return len(b), nil
 }

@@ -11,10 +11,10 @@ import (
 func (s *commandService) serverStats(q *query, o *object) {
 	f := s.o.Info
 	o.put("version", f.Version)
-	o.put("read_only", f.Mode() == monitor.ReadOnly)
+	o.put("read_only", f.Mode() == monitor.ModeReadOnly)
 	o.put("server_stats", s.summary(q))
 	o.put("client_response", sizes(&f.Metrics.ResponseSizes))
-	if f.Mode() == monitor.Leader {
+	if f.Mode() == monitor.ModeLeader {
 		o.put("proposal_stats", sizes(&f.Metrics.Ensemble.ProposalSize))
 	}
 	o.put("node_count", monitor.NodeCount(q.tree))
@@ -131,7 +131,7 @@ func (s *commandService) monitor(q *query, o *object) {
 		return
 	}
 	if d == nil {
-		o.put("error", monitor.NotServing)
+		o.put("error", monitor.NotServingMessage)
 		return
 	}
 	s.o.Info.WriteMntr(d, func(name string, value any) { o.put(name, value) })

@@ -18,8 +18,8 @@ import (
 
 const (
 	// chunkNodes is how many znodes the tree actor measures per message, which takes a few hundred microseconds. After
-	// each chunk, the scan sleeps for pauseFor times as long as the chunk took.
-	chunkNodes, pauseFor = 2000, 4
+	// each chunk, the scan sleeps for pauseFactor times as long as the chunk took.
+	chunkNodes, pauseFactor = 2000, 4
 	// sizesTTL is how long subtree sizes are cached.
 	sizesTTL = time.Minute
 	// A scan tracks at most maxSubtrees subtrees, down to maxDepth levels. The largest maxListed are shown.
@@ -32,11 +32,11 @@ type sizeScanner struct {
 
 	mu      sync.Mutex
 	last    *subtreeSizes // the last complete result; nil before the first
-	running *walk         // the scan in progress; nil if there is none
+	running *sizeScan     // the scan in progress; nil if there is none
 }
 
-// walk is a scan in progress.
-type walk struct {
+// sizeScan is a scan in progress.
+type sizeScan struct {
 	done chan struct{}
 	err  error // why the scan failed; set before done is closed
 }
@@ -44,8 +44,8 @@ type walk struct {
 // subtreeSizes is the result of a scan.
 type subtreeSizes struct {
 	at     time.Time
-	sizes  map[string]znode.Size // total size by subtree root
-	levels int                   // the depth down to which sizes is complete
+	sizes  map[string]znode.SubtreeSize // total size by subtree root
+	levels int                          // the depth down to which sizes is complete
 }
 
 // subtrees returns the cached subtree sizes. If they are older than sizesTTL, it starts a scan and waits up to
@@ -58,7 +58,7 @@ func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	}
 	w := s.running
 	if w == nil {
-		w = &walk{done: make(chan struct{})}
+		w = &sizeScan{done: make(chan struct{})}
 		s.running = w
 		go s.run(w)
 	}
@@ -74,7 +74,7 @@ func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	return s.last, err
 }
 
-func (s *sizeScanner) run(w *walk) {
+func (s *sizeScanner) run(w *sizeScan) {
 	found, err := s.scan()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +87,7 @@ func (s *sizeScanner) run(w *walk) {
 
 // scan measures the whole tree.
 func (s *sizeScanner) scan() (*subtreeSizes, error) {
-	v := &subtreeSizes{sizes: make(map[string]znode.Size), levels: maxDepth}
+	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), levels: maxDepth}
 	for from := uint32(0); ; {
 		began := time.Now()
 		p, err := s.measure(from, chunkNodes, treeTimeout)
@@ -101,7 +101,7 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 		if from = p.NextCursor; from == 0 {
 			break
 		}
-		time.Sleep(pauseFor * min(took, 10*time.Millisecond))
+		time.Sleep(pauseFactor * min(took, 10*time.Millisecond))
 	}
 	v.at = time.Now()
 	return v, nil
@@ -109,7 +109,7 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 
 // add adds the size of one znode's children to that znode and its ancestors. If too many subtrees are tracked, the
 // deepest level is dropped.
-func (v *subtreeSizes) add(parent string, size znode.Size) {
+func (v *subtreeSizes) add(parent string, size znode.SubtreeSize) {
 	level := 0
 	for end := 1; end < len(parent) && level < v.levels; level++ {
 		if next := strings.IndexByte(parent[end:], '/'); next < 0 {
@@ -119,13 +119,13 @@ func (v *subtreeSizes) add(parent string, size znode.Size) {
 		}
 		s, there := v.sizes[parent[:end]]
 		if there || len(v.sizes) < maxSubtrees {
-			v.sizes[parent[:end]] = znode.Size{Nodes: s.Nodes + size.Nodes, Bytes: s.Bytes + size.Bytes}
+			v.sizes[parent[:end]] = znode.SubtreeSize{Nodes: s.Nodes + size.Nodes, Bytes: s.Bytes + size.Bytes}
 		}
 		end++
 	}
 	for len(v.sizes) >= maxSubtrees && v.levels > 1 {
 		v.levels--
-		maps.DeleteFunc(v.sizes, func(path string, _ znode.Size) bool { return strings.Count(path, "/") > v.levels })
+		maps.DeleteFunc(v.sizes, func(path string, _ znode.SubtreeSize) bool { return strings.Count(path, "/") > v.levels })
 	}
 }
 
@@ -142,11 +142,11 @@ func (v *subtreeSizes) largest() []string {
 func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c access.Caller) {
 	d, err := s.tree.describe(false)
 	if err == nil && d == nil {
-		refuse(w, http.StatusServiceUnavailable, "away", monitor.NotServing)
+		refuse(w, http.StatusServiceUnavailable, "away", monitor.NotServingMessage)
 		return
 	}
 	if err == nil && !c.Authenticated && s.origins.maybeRebound(r) {
-		refuse(w, http.StatusForbidden, "name", notByName)
+		refuse(w, http.StatusForbidden, "name", unknownHostMessage)
 		return
 	}
 	if err == nil {
@@ -167,7 +167,7 @@ func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c 
 	o := object{{"subtrees", list}, {"at", int64(0)}}
 	if v != nil {
 		for _, path := range v.largest() {
-			if d.HasPrivateZnodes && !s.mayKnow(c, path) {
+			if d.HasPrivateZnodes && !s.canReadPath(c, path) {
 				continue
 			}
 			list = append(list, object{{"path", path}, {"znodes", v.sizes[path].Nodes}, {"bytes", v.sizes[path].Bytes}})
@@ -177,8 +177,8 @@ func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c 
 	replyJSON(w, http.StatusOK, o)
 }
 
-// mayKnow reports whether a caller may read a znode and all its ancestors.
-func (s *consoleService) mayKnow(c access.Caller, path string) bool {
+// canReadPath reports whether a caller may read a znode and all its ancestors.
+func (s *consoleService) canReadPath(c access.Caller, path string) bool {
 	for ; path != ""; path, _ = wire.SplitPath(path) {
 		if found, err := s.o.InspectZnode(path, c.IDs, treeTimeout); err != nil || found.Code == wire.NoAuth {
 			return false

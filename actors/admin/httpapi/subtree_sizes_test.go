@@ -7,7 +7,7 @@ import (
 
 // If a scan fails, every caller that waits for it gets the error, not only the one that started it.
 func TestSizeScanner_ReportsFailureToAllWaiters(t *testing.T) {
-	w := &walk{done: make(chan struct{}), err: errors.New("the tree does not answer")}
+	w := &sizeScan{done: make(chan struct{}), err: errors.New("the tree does not answer")}
 	close(w.done)
 	s := &sizeScanner{running: w}
 	if _, err := s.subtrees(); !errors.Is(err, w.err) {

@@ -44,5 +44,5 @@ func promotionPending(r health.Report, expectedSize int) bool {
 	}
 	candidates = max(candidates, min(expectedSize, len(r.Members)))
 	self, member := r.Member(r.ReportedBy)
-	return !member || !self.Voter && r.Voters < membership.VoterCount(candidates)
+	return !member || !self.Voter && r.Voters < membership.TargetVoterCount(candidates)
 }

@@ -13,9 +13,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// copiedBytes is how much of the WAL is read at a time. A client that does not read that much within overload.IOTimeout
+// walChunkBytes is how much of the WAL is read at a time. A client that does not read that much within overload.IOTimeout
 // is disconnected.
-const copiedBytes = 1 << 20
+const walChunkBytes = 1 << 20
 
 // transactions streams the WAL for incremental backups, from the zxid in the URL parameter "from" up to the one in "to"
 // or, by default, up to the last applied zxid. It responds with 410 Gone if the WAL no longer has the first zxid.
@@ -26,22 +26,22 @@ func (s *commandService) transactions(q *query, o *object) {
 		q.fail(o, http.StatusBadRequest, "want from=ZXID, as in from=0x100000001, and optionally to=ZXID")
 		return
 	}
-	if !s.tailing.TryLock() {
+	if !s.walStreamMu.TryLock() {
 		q.fail(o, http.StatusTooManyRequests, "another backup is copying the transaction log: try again")
 		return
 	}
-	defer s.tailing.Unlock()
-	log, err := s.o.RecentLog(snapshotTime)
+	defer s.walStreamMu.Unlock()
+	log, err := s.o.RecentLog(snapshotTimeout)
 	if err != nil {
 		q.fail(o, http.StatusServiceUnavailable, err.Error())
 		return
 	}
-	if bounded && to < log.Upto {
-		log.Upto, log.Digest = to, 0
+	if bounded && to < log.LastZxid {
+		log.LastZxid, log.Digest = to, 0
 	}
-	entries, err := log.Read(from, copiedBytes)
+	entries, err := log.Read(from, walChunkBytes)
 	switch {
-	case errors.Is(err, persistence.ErrTrimmed):
+	case errors.Is(err, persistence.ErrLogTrimmed):
 		q.fail(o, http.StatusGone, err.Error())
 		return
 	case err != nil:
@@ -52,7 +52,7 @@ func (s *commandService) transactions(q *query, o *object) {
 	q.sent = true
 	h := q.out.Header()
 	h.Set("Content-Type", "application/octet-stream")
-	h.Set("last_zxid", log.Upto.String())
+	h.Set("last_zxid", log.LastZxid.String())
 	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
 		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("transaction log download for a backup interrupted")
@@ -68,7 +68,7 @@ func (s *commandService) copyLog(q *query, log *wal.CommittedLog, entries []sche
 		}
 		overload.SetWriteTimeout(q.out, overload.IOTimeout)
 		if _, err = q.out.Write(b); err == nil {
-			entries, err = log.Read(entries[len(entries)-1].Zxid+1, copiedBytes)
+			entries, err = log.Read(entries[len(entries)-1].Zxid+1, walChunkBytes)
 		}
 	}
 	return err
@@ -77,13 +77,13 @@ func (s *commandService) copyLog(q *query, log *wal.CommittedLog, entries []sche
 // withoutPassword clears the password in a record that creates a session, so that a backup does not give access to the session.
 func withoutPassword(e schema.Entry) schema.Entry {
 	if r, err := schema.UnpackRecord(e.Data); err == nil && r.Op == wire.OpCreateSession {
-		clear(r.Body[min(len(r.Body), passwordAt):]) // r.Body aliases the entry's data
+		clear(r.Body[min(len(r.Body), passwordOffset):]) // r.Body aliases the entry's data
 	}
 	return e
 }
 
-// passwordAt is the offset of the password in a createSession record.
-const passwordAt = 4 + 4
+// passwordOffset is the offset of the password in a createSession record.
+const passwordOffset = 4 + 4
 
 func zxid(text string) (wire.Zxid, bool) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 63)

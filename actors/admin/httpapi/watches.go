@@ -16,17 +16,17 @@ func (s *commandService) watchSummary(q *query, o *object) {
 }
 
 func (s *commandService) watches(q *query, o *object) {
-	o.put("session_id_to_watched_paths", bySession(q.tree.WatchesBySession, s.sees(q)))
+	o.put("session_id_to_watched_paths", bySession(q.tree.WatchesBySession, s.visiblePaths(q)))
 }
 
-// sees returns a filter that reports whether ACLs let the caller see a path.
-func (s *commandService) sees(q *query) func(path string) bool {
+// visiblePaths returns a filter that reports whether ACLs let the caller see a path.
+func (s *commandService) visiblePaths(q *query) func(path string) bool {
 	rules := s.rules(q.tree, "")
-	return func(path string) bool { return rules.CanSee(q.caller, q.tree.RestrictiveACLs[path]) }
+	return func(path string) bool { return rules.CanSeePath(q.caller, q.tree.RestrictiveACLs[path]) }
 }
 
 func (s *commandService) watchesByPath(q *query, o *object) {
-	all, sees := object{}, s.sees(q)
+	all, sees := object{}, s.visiblePaths(q)
 	for _, path := range slices.Sorted(maps.Keys(q.tree.WatchesByPath)) {
 		if sees(path) {
 			all.put(path, numbers(q.tree.WatchesByPath[path]))
@@ -50,7 +50,7 @@ func (s *commandService) dump(q *query, o *object) {
 		ends.put(strconv.FormatInt(end, 10), numbers(at[end]))
 	}
 	o.put("expiry_time_to_session_ids", ends)
-	o.put("session_id_to_ephemeral_paths", bySession(q.tree.SessionEphemerals, s.sees(q)))
+	o.put("session_id_to_ephemeral_paths", bySession(q.tree.SessionEphemerals, s.visiblePaths(q)))
 }
 
 func (s *commandService) hash(q *query, o *object) {

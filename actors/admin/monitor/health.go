@@ -40,8 +40,8 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 func (f *ServerInfo) healthView() health.View {
 	cfg := f.ActiveConfig()
 	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
-	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, HoldsClusterVersion: cfg.HoldVersion}
-	following := len(cfg.Follow) > 0 && f.Metrics.Role() == Observer // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
+	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, PinsClusterVersion: cfg.HoldVersion}
+	following := len(cfg.Follow) > 0 && f.Metrics.Role() == ModeObserver // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
 	if following {
 		v.LeaderlessReason = "this server still follows an Apache ZooKeeper ensemble, whose health it does not know: check that ensemble"
 	}
@@ -71,10 +71,10 @@ func (f *ServerInfo) healthView() health.View {
 		return v
 	}
 	progress, at := f.Metrics.LearnerReports.Load()
-	v.Leader, v.Quorum = wire.ServerID(f.Metrics.Ensemble.Leader.Load()), cfg.List().Quorum().Quorum()
+	v.Leader, v.Quorum = wire.ServerID(f.Metrics.Ensemble.Leader.Load()), cfg.List().QuorumConfig().Quorum()
 	v.Progress, v.HasProgressReport, v.ReportAge = progress, progress != nil, f.Now().Sub(at)
 	if size := cfg.Gather.Size; cfg.Gather.Enabled() && size > 0 {
-		v.WantVoters = membership.VoterCount(size)
+		v.WantVoters = membership.TargetVoterCount(size)
 	}
 	return v
 }
@@ -82,7 +82,7 @@ func (f *ServerInfo) healthView() health.View {
 // ClientAddress returns the host:port at which clients reach a member, or "" if it is not known. If the member's
 // server.N line has no client port, a member on another host is assumed to use the same client port as this server.
 func ClientAddress(cfg *config.Config, s serverlist.Server) string {
-	if s.ID != cfg.MyID && cfg.List().SharesLoopback(s) {
+	if s.ID != cfg.MyID && cfg.List().HasAmbiguousLoopbackAddress(s) {
 		return ""
 	}
 	host, port := s.ClientAddress, s.ClientPort

@@ -26,16 +26,16 @@ type Host struct {
 	MemoryFree, MemoryTotal            int64 // bytes obtained from the OS: unused, and in total
 	MemoryMax                          int64 // see memory.GoMemoryLimit
 	MemoryUsedPercent                  int   // percentage of MemoryMax: see memory.UsedPercent
-	OpenFiles, MaxFiles                uint64
+	OpenFiles, MaxOpenFiles            uint64
 	DataDirSize, LogDirSize            int64 // sizes of the data and log directories, in bytes
 	Goroutines                         int
 	GCPauses                           SummaryValue // garbage collection pauses
 	CertificateExpiry                  uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
 }
 
-// reuse is how many times longer a statistic is cached than it took to compute. It limits the CPU time spent on
+// cacheFactor is how many times longer a statistic is cached than it took to compute. It limits the CPU time spent on
 // counting open files, which takes milliseconds per ten thousand files.
-const reuse = 20
+const cacheFactor = 20
 
 // cached wraps an expensive function with a cache. A result is kept 20 times as long as it took to compute, and at
 // least for the given duration.
@@ -49,7 +49,7 @@ func cached(least time.Duration, count func() uint64) func() uint64 {
 		if begun := time.Now(); !begun.Before(until) {
 			last = count()
 			now := time.Now()
-			until = now.Add(max(least, reuse*now.Sub(begun)))
+			until = now.Add(max(least, cacheFactor*now.Sub(begun)))
 		}
 		return last
 	}
@@ -69,12 +69,12 @@ func inspect(cfg *config.Config, openFiles func() uint64) Host {
 	if unix.Uname(&uname) == nil {
 		h.OS, h.OSVersion = unix.ByteSliceToString(uname.Sysname[:]), unix.ByteSliceToString(uname.Release[:])
 	}
-	h.MemoryFree, h.MemoryTotal = owned()
-	h.Goroutines, h.GCPauses = runtime.NumGoroutine(), pauses()
+	h.MemoryFree, h.MemoryTotal = osMemory()
+	h.Goroutines, h.GCPauses = runtime.NumGoroutine(), gcPauses()
 	h.OpenFiles = openFiles()
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) == nil {
-		h.MaxFiles = uint64(limit.Cur)
+		h.MaxOpenFiles = uint64(limit.Cur)
 	}
 	return h
 }
@@ -88,8 +88,8 @@ func countFiles() uint64 {
 	return uint64(len(open))
 }
 
-// owned returns the memory obtained from the OS, in bytes: unused, and in total.
-func owned() (free, total int64) {
+// osMemory returns the memory obtained from the OS, in bytes: unused, and in total.
+func osMemory() (free, total int64) {
 	samples := []sysinfo.Sample{
 		{Name: "/memory/classes/heap/free:bytes"},
 		{Name: "/memory/classes/heap/released:bytes"},
@@ -100,8 +100,8 @@ func owned() (free, total int64) {
 	return int64(samples[0].Value.Uint64()), int64(samples[2].Value.Uint64()) - released
 }
 
-// pauses returns the pauses of the garbage collector. The runtime gives them in buckets, so they are not exact.
-func pauses() SummaryValue {
+// gcPauses returns the pauses of the garbage collector. The runtime gives them in buckets, so they are not exact.
+func gcPauses() SummaryValue {
 	sample := []sysinfo.Sample{{Name: "/sched/pauses/total/gc:seconds"}}
 	sysinfo.Read(sample)
 	h := sample[0].Value.Float64Histogram()

@@ -21,7 +21,7 @@ func TestCachedStatistic_TTLScalesWithComputeTime(t *testing.T) {
 				if n := count(); n != want {
 					t.Errorf("a count takes %v: the result is that of count %d, want %d", takes, n, want)
 				}
-				time.Sleep(reuse * takes / 2)
+				time.Sleep(cacheFactor * takes / 2)
 			}
 		})
 	}

@@ -88,7 +88,7 @@ func (jvmCollector) Collect(out chan<- prometheus.Metric) {
 	out <- prometheus.MustNewConstMetric(started, prometheus.CounterValue, f[created])
 	give(states, f[waiting], "WAITING")
 	give(states, max(0, f[all]-f[waiting]), "RUNNABLE")
-	p := pauses()
+	p := gcPauses()
 	out <- prometheus.MustNewConstSummary(collections, uint64(p.Count), float64(p.Sum)/1e6, nil, "go")
 	give(about, 1, runtime.Version(), "Go", "troupe")
 }

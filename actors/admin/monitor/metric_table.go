@@ -36,17 +36,17 @@ type Metric struct {
 // clients.
 type Sample struct {
 	*ServerInfo
-	Mode     string
-	Host     Host
-	Tree     *responder.TreeStats
-	Requests metrics.LatencyStats
+	Mode           string
+	Host           Host
+	Tree           *responder.TreeStats
+	RequestLatency metrics.LatencyStats
 	// Mailboxes has mailbox statistics by kind of actor; nil if they are unavailable.
 	Mailboxes map[string]metrics.Mailboxes
 }
 
 // Sample returns the state of the server now.
 func (f *ServerInfo) Sample(d *responder.TreeStats) *Sample {
-	s := &Sample{ServerInfo: f, Mode: f.Mode(), Host: f.Host(), Tree: d, Requests: f.Metrics.Latency.Stats()}
+	s := &Sample{ServerInfo: f, Mode: f.Mode(), Host: f.Host(), Tree: d, RequestLatency: f.Metrics.Latency.Stats()}
 	if ask := f.Metrics.Mailboxes.Load(); ask != nil {
 		s.Mailboxes = (*ask)()
 	}
@@ -56,16 +56,16 @@ func (f *ServerInfo) Sample(d *responder.TreeStats) *Sample {
 // SummaryValue is the value of a metric of kind Summary or QuantileSummary.
 type SummaryValue struct {
 	metrics.Totals
-	// Divisor is the factor between the units that were measured and those that are shown: 1000 for
+	// UnitDivisor is the factor between the units that were measured and those that are shown: 1000 for
 	// microseconds that are shown as milliseconds.
-	Divisor int64
+	UnitDivisor int64
 	// Quantiles computes quantiles, as metrics.Summary.Quantiles does. It is nil if no distribution is recorded.
 	Quantiles func(shares ...float64) []float64
 }
 
 // table lists all metrics by kind, and within a kind by name.
-var table = sorted(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, absentMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
-	keyed(QuantileSummary, unmeasured, "ack_latency", "learner_handler_qp_time_ms"), keyed(Summary, unmeasured, "learner_handler_qp_size")))
+var table = sorted(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, unsupportedMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
+	perPeerPlaceholders(QuantileSummary, unmeasured, "ack_latency", "learner_handler_qp_time_ms"), perPeerPlaceholders(Summary, unmeasured, "learner_handler_qp_size")))
 
 func sorted(list []Metric) []Metric {
 	slices.SortFunc(list, func(a, b Metric) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
@@ -83,8 +83,8 @@ func counter(name, help string, read func(r *metrics.Registry) int64) Metric {
 	return one(Counter, name, help, func(s *Sample) any { return read(s.Metrics) })
 }
 
-// ofTree defines a gauge that is read from the data tree's statistics. It has no value while the server is not serving.
-func ofTree(name, help string, read func(d *responder.TreeStats) any) Metric {
+// treeGauge defines a gauge that is read from the data tree's statistics. It has no value while the server is not serving.
+func treeGauge(name, help string, read func(d *responder.TreeStats) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
 			give("", read(s.Tree))

@@ -32,13 +32,13 @@ var clientMetrics = []Metric{
 	ofClients(Gauge, "client_max_memory_bytes", "memory of the client with the most watches, ephemerals, unread replies, connections and sessions",
 		func(t admission.Totals) int64 { return t.MaxMemory }),
 	ofClients(Counter, "client_queued_ms", "time that connections have waited for their client's fair share, in milliseconds",
-		func(t admission.Totals) int64 { return t.Queued.Milliseconds() }),
+		func(t admission.Totals) int64 { return t.QueuedTime.Milliseconds() }),
 	ofClients(Counter, "client_throttled_ms", "time that connections have waited for a rate limit, in milliseconds",
-		func(t admission.Totals) int64 { return t.Throttled.Milliseconds() }),
+		func(t admission.Totals) int64 { return t.ThrottledTime.Milliseconds() }),
 	ofClients(Counter, "client_memory_refusals", "watches, ephemerals and sessions refused to the largest holder while memory was short",
-		func(t admission.Totals) int64 { return t.Refused }),
+		func(t admission.Totals) int64 { return t.RefusedRequests }),
 	ofClients(Counter, "client_memory_evictions", "connections of the largest holder that were closed because memory was nearly full",
-		func(t admission.Totals) int64 { return t.Evicted }),
+		func(t admission.Totals) int64 { return t.EvictedConns }),
 }
 
 func ofClients(kind Kind, name, help string, read func(admission.Totals) int64) Metric {

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	members = []string{Leader, Follower, Observer}
-	leading = []string{Leader}
+	members = []string{ModeLeader, ModeFollower, ModeObserver}
+	leading = []string{ModeLeader}
 )
 
 var ensembleMetrics = []Metric{
@@ -25,16 +25,16 @@ var ensembleMetrics = []Metric{
 		return number(isSplitBrain(s.Metrics.UnavailableReason()))
 	}),
 	in(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
-	in([]string{Observer}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
+	in([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
 	in(leading, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
 	in(leading, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
 	in(leading, "synced_followers", "voting followers that are in sync with this leader", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
 	in(leading, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
 	{Name: "synced_observers", Kind: Gauge, Help: "observers that are in sync with this leader", read: func(s *Sample, give func(string, any)) {
 		switch s.Mode {
-		case Leader:
+		case ModeLeader:
 			give("", s.Metrics.Ensemble.SyncedObservers.Load())
-		case Follower:
+		case ModeFollower:
 			give("", 0)
 		}
 	}},
@@ -85,7 +85,7 @@ var ensembleMetrics = []Metric{
 // autopilotGauge returns a gauge about automatic membership, which only the leader reports.
 func autopilotGauge(name, help string, read func(membership.Health) int) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
-		if now := s.Metrics.Ensemble.Autopilot.Load(); now != nil && s.Mode == Leader {
+		if now := s.Metrics.Ensemble.Autopilot.Load(); now != nil && s.Mode == ModeLeader {
 			give("", read(*now))
 		}
 	}}

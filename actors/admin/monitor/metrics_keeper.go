@@ -15,22 +15,22 @@ var keeperMetrics = func() []Metric {
 		return gauge(async+name, "1 if the server's mode is "+mode+", otherwise 0", func(s *Sample) any { return number(s.Mode == mode) })
 	}
 	led := func(name, help string, read func(e *metrics.Ensemble) int64) Metric {
-		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(&s.Metrics.Ensemble) * int64(number(s.Mode == Leader)) })
+		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(&s.Metrics.Ensemble) * int64(number(s.Mode == ModeLeader)) })
 	}
 	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
-		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return number(s.Mode == Leader || s.Mode == Standalone) }),
-		is("IsFollower", Follower), is("IsObserver", Observer), is("IsStandalone", Standalone),
+		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return number(s.Mode == ModeLeader || s.Mode == ModeStandalone) }),
+		is("IsFollower", ModeFollower), is("IsObserver", ModeObserver), is("IsStandalone", ModeStandalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
 			return number(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryUsedPercent) >= s.Config.MemoryFullAt || soft > 0 && memory.UsedBytes() >= soft))
 		}),
 		led("Followers", "servers connected to this leader", func(e *metrics.Ensemble) int64 { return e.Learners.Load() }),
 		led("SyncedFollowers", "followers of this leader that are up to date", func(e *metrics.Ensemble) int64 { return e.SyncedFollowers.Load() }),
-		ofTree(async+"PathsWatched", "paths that this server's clients watch", func(d *responder.TreeStats) any { return d.WatchedPaths }),
-		ofTree(async+"SessionWithWatches", "clients of this server that have watches", func(d *responder.TreeStats) any { return d.Watchers }),
-		ofTree(async+"Zxid", "the last zxid applied", applied),
-		ofTree(async+"LastCommittedLogIdx", "the last zxid applied", applied),
+		treeGauge(async+"PathsWatched", "paths that this server's clients watch", func(d *responder.TreeStats) any { return d.WatchedPaths }),
+		treeGauge(async+"SessionWithWatches", "clients of this server that have watches", func(d *responder.TreeStats) any { return d.Watchers }),
+		treeGauge(async+"Zxid", "the last zxid applied", applied),
+		treeGauge(async+"LastCommittedLogIdx", "the last zxid applied", applied),
 		gauge(async+"LastLogIdx", "the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged()) }),
 		gauge(async+"LastLogTerm", "the epoch of the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged().Epoch()) }),
 		counter(events+"SnapshotCreations", "checkpoints written", func(r *metrics.Registry) int64 { return r.Disk.SnapshotTime.Totals().Count }),

@@ -18,7 +18,7 @@ var learnerMetrics = []Metric{
 
 func learnerGauge(name, help string, read func(peermsg.LearnerProgress) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, LabelName: "server", read: func(s *Sample, give func(string, any)) {
-		if s.Mode != Leader {
+		if s.Mode != ModeLeader {
 			return
 		}
 		all, _ := s.Metrics.LearnerReports.Load()

@@ -8,7 +8,7 @@ import (
 var processMetrics = []Metric{
 	gauge("uptime", "uptime of the server, in milliseconds", func(s *Sample) any { return s.Uptime().Milliseconds() }),
 	gauge("open_file_descriptor_count", "open file descriptors", func(s *Sample) any { return s.Host.OpenFiles }),
-	gauge("max_file_descriptor_count", "the maximum number of open file descriptors", func(s *Sample) any { return s.Host.MaxFiles }),
+	gauge("max_file_descriptor_count", "the maximum number of open file descriptors", func(s *Sample) any { return s.Host.MaxOpenFiles }),
 	one(QuantileSummary, "jvm_pause_time_ms", "garbage collector pauses, in milliseconds", func(s *Sample) any { return s.Host.GCPauses }),
 	counter("unrecoverable_error_count", "reloads of the data from disk after an internal failure", func(r *metrics.Registry) int64 { return max(r.ReplicaStarts.Load()-1, 0) }),
 }
@@ -29,5 +29,5 @@ var ownMetrics = []Metric{
 			give("", at)
 		}
 	}},
-	ofTree("evaluation_version", "the active cluster version", func(d *responder.TreeStats) any { return int(d.ClusterVersion) }),
+	treeGauge("evaluation_version", "the active cluster version", func(d *responder.TreeStats) any { return int(d.ClusterVersion) }),
 }

@@ -11,16 +11,16 @@ import (
 )
 
 var treeMetrics = []Metric{
-	ofTree("znode_count", "znodes, the root counted twice, as by Apache ZooKeeper", func(d *responder.TreeStats) any { return NodeCount(d) }),
-	ofTree("ephemerals_count", "ephemeral znodes", func(d *responder.TreeStats) any { return d.Ephemerals }),
-	ofTree("approximate_data_size", "bytes of all paths and data", func(d *responder.TreeStats) any { return d.DataSize }),
-	ofTree("watch_count", "watches of this server's clients", func(d *responder.TreeStats) any { return d.AllWatches }),
+	treeGauge("znode_count", "znodes, the root counted twice, as by Apache ZooKeeper", func(d *responder.TreeStats) any { return NodeCount(d) }),
+	treeGauge("ephemerals_count", "ephemeral znodes", func(d *responder.TreeStats) any { return d.Ephemerals }),
+	treeGauge("approximate_data_size", "bytes of all paths and data", func(d *responder.TreeStats) any { return d.DataSize }),
+	treeGauge("watch_count", "watches of this server's clients", func(d *responder.TreeStats) any { return d.AllWatches }),
 	timed(Summary, "commit_process_time", "time to apply a batch of transactions, in milliseconds", evaluation),
 	timed(QuantileSummary, "write_final_proc_time_ms", "time to apply a batch of transactions, in milliseconds", evaluation),
-	fired("node_created_watch_count", "watches fired by the creation of a znode", wire.EventNodeCreated),
-	fired("node_deleted_watch_count", "watches fired by the deletion of a znode", wire.EventNodeDeleted),
-	fired("node_changed_watch_count", "watches fired by a change of data", wire.EventNodeDataChanged),
-	fired("node_children_watch_count", "watches fired by a change of children", wire.EventNodeChildrenChanged),
+	watchesFiredMetric("node_created_watch_count", "watches fired by the creation of a znode", wire.EventNodeCreated),
+	watchesFiredMetric("node_deleted_watch_count", "watches fired by the deletion of a znode", wire.EventNodeDeleted),
+	watchesFiredMetric("node_changed_watch_count", "watches fired by a change of data", wire.EventNodeDataChanged),
+	watchesFiredMetric("node_children_watch_count", "watches fired by a change of children", wire.EventNodeChildrenChanged),
 	{Name: "watch_bytes", Kind: Counter, Help: "bytes of watch events", read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
 			give("", s.Tree.WatchBytes)
@@ -41,8 +41,8 @@ var treeMetrics = []Metric{
 	byNamespace(Summary, "write_per_namespace", "bytes of paths and data that were written in a namespace", volumes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Writes })),
 }
 
-// fired returns a metric for the number of watches that each event of one type has fired.
-func fired(name, help string, event wire.EventType) Metric {
+// watchesFiredMetric returns a metric for the number of watches that each event of one type has fired.
+func watchesFiredMetric(name, help string, event wire.EventType) Metric {
 	return Metric{Name: name, Kind: Summary, Help: help, read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
 			give("", summedVolume(s.Tree.FiredWatches[event]))
@@ -51,7 +51,7 @@ func fired(name, help string, event wire.EventType) Metric {
 }
 
 func summedVolume(v responder.SizeStats) SummaryValue {
-	return SummaryValue{Totals: metrics.Totals{Count: v.Count, Sum: v.Sum, Min: v.Min, Max: v.Max}, Divisor: 1}
+	return SummaryValue{Totals: metrics.Totals{Count: v.Count, Sum: v.Sum, Min: v.Min, Max: v.Max}, UnitDivisor: 1}
 }
 
 func byNamespace(kind Kind, name, help string, read func(d *responder.TreeStats, give func(string, any))) Metric {

@@ -1,8 +1,8 @@
 package monitor
 
-// absentMetrics are metrics of Apache ZooKeeper that have no meaning here. They exist without values, so that
+// unsupportedMetrics are metrics of Apache ZooKeeper that have no meaning here. They exist without values, so that
 // dashboards work.
-var absentMetrics = absent([]lack{
+var unsupportedMetrics = placeholders([]unsupportedGroup{
 	{"there is no queue of dead watchers", Counter, []string{
 		"add_dead_watcher_stall_time", "dead_watchers_cleared", "dead_watchers_queued",
 	}},
@@ -58,21 +58,21 @@ var absentMetrics = absent([]lack{
 
 const unmeasured = "messages between servers are not measured"
 
-// lack is a group of ZooKeeper metrics that do not apply to Troupe.
-type lack struct {
+// unsupportedGroup is a group of ZooKeeper metrics that do not apply to Troupe.
+type unsupportedGroup struct {
 	why   string // why the metrics do not apply to Troupe
 	kind  Kind
 	names []string
 }
 
-// absent defines placeholders for the ZooKeeper metrics that do not apply to Troupe. Their values are always 0 or
+// placeholders defines placeholders for the ZooKeeper metrics that do not apply to Troupe. Their values are always 0 or
 // empty.
-func absent(all []lack) (list []Metric) {
+func placeholders(all []unsupportedGroup) (list []Metric) {
 	for _, l := range all {
 		for _, name := range l.names {
 			m := one(l.kind, name, "always 0: "+l.why, func(*Sample) any { return 0 })
 			if l.kind == Summary || l.kind == QuantileSummary {
-				m = one(l.kind, name, "always empty: "+l.why, func(*Sample) any { return SummaryValue{Divisor: 1} })
+				m = one(l.kind, name, "always empty: "+l.why, func(*Sample) any { return SummaryValue{UnitDivisor: 1} })
 			}
 			list = append(list, m)
 		}
@@ -80,9 +80,9 @@ func absent(all []lack) (list []Metric) {
 	return list
 }
 
-// keyed defines placeholders for ZooKeeper metrics that have one value per peer. Troupe declares them, but exports no
+// perPeerPlaceholders defines placeholders for ZooKeeper metrics that have one value per peer. Troupe declares them, but exports no
 // values.
-func keyed(kind Kind, why string, names ...string) (list []Metric) {
+func perPeerPlaceholders(kind Kind, why string, names ...string) (list []Metric) {
 	for _, name := range names {
 		list = append(list, Metric{Name: name, Kind: kind, LabelName: "key", Help: "always empty: " + why, read: func(*Sample, func(string, any)) {}})
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // peerStates has the names that mntr uses for the modes.
-var peerStates = map[string]string{Leader: "leading", Follower: "following", Observer: "observing"}
+var peerStates = map[string]string{ModeLeader: "leading", ModeFollower: "following", ModeObserver: "observing"}
 
 // WriteMntr calls put with the name and value of each line of mntr's output. If d is nil, the metrics of the data tree
 // are omitted.
@@ -26,7 +26,7 @@ func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, val
 				name = key + "_" + name
 			}
 			if v, ok := value.(SummaryValue); ok {
-				v.flat(m.Kind, name, put)
+				v.flatten(m.Kind, name, put)
 			} else {
 				put(name, value)
 			}
@@ -34,18 +34,18 @@ func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, val
 	}
 }
 
-// flat reports a summary as separate values (avg_, min_, max_, cnt_, sum_ and percentiles), as ZooKeeper's mntr does.
-func (v SummaryValue) flat(kind Kind, name string, put func(name string, value any)) {
-	v.Divisor = max(v.Divisor, 1)
+// flatten reports a summary as separate values (avg_, min_, max_, cnt_, sum_ and percentiles), as ZooKeeper's mntr does.
+func (v SummaryValue) flatten(kind Kind, name string, put func(name string, value any)) {
+	v.UnitDivisor = max(v.UnitDivisor, 1)
 	avg := 0.0
 	if v.Count > 0 {
-		avg = float64(v.Sum) / float64(v.Count) / float64(v.Divisor)
+		avg = float64(v.Sum) / float64(v.Count) / float64(v.UnitDivisor)
 	}
 	put("avg_"+name, avg)
-	put("min_"+name, v.Min/v.Divisor)
-	put("max_"+name, v.Max/v.Divisor)
+	put("min_"+name, v.Min/v.UnitDivisor)
+	put("max_"+name, v.Max/v.UnitDivisor)
 	put("cnt_"+name, v.Count)
-	put("sum_"+name, v.Sum/v.Divisor)
+	put("sum_"+name, v.Sum/v.UnitDivisor)
 	if kind != QuantileSummary {
 		return
 	}
@@ -54,7 +54,7 @@ func (v SummaryValue) flat(kind Kind, name string, put func(name string, value a
 		quantiles = v.Quantiles(0.5, 0.95, 0.99, 0.999)
 	}
 	for i, name := range []string{"p50_" + name, "p95_" + name, "p99_" + name, "p999_" + name} {
-		q := quantiles[i] / float64(v.Divisor)
+		q := quantiles[i] / float64(v.UnitDivisor)
 		if math.IsNaN(q) {
 			q = 0
 		}

@@ -67,7 +67,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 			if m.LabelName != "" {
 				labels = []string{label(key)}
 			}
-			out <- m.exported(c.descriptions[i], value, labels)
+			out <- m.toPrometheus(c.descriptions[i], value, labels)
 		})
 	}
 }
@@ -81,8 +81,8 @@ func label(key string) string {
 	return key
 }
 
-// exported converts one value of the metric to a prometheus.Metric.
-func (m *Metric) exported(d *prometheus.Desc, value any, labels []string) prometheus.Metric {
+// toPrometheus converts one value of the metric to a prometheus.Metric.
+func (m *Metric) toPrometheus(d *prometheus.Desc, value any, labels []string) prometheus.Metric {
 	switch v := value.(type) {
 	case SummaryValue:
 		return v.exported(m.Kind, d, labels)
@@ -110,7 +110,7 @@ func (v SummaryValue) exported(kind Kind, d *prometheus.Desc, labels []string) p
 	if kind == QuantileSummary {
 		shares = []float64{0.5, 0.9, 0.99}
 	}
-	per, quantiles := float64(max(v.Divisor, 1)), make(map[float64]float64)
+	per, quantiles := float64(max(v.UnitDivisor, 1)), make(map[float64]float64)
 	var found []float64
 	if v.Quantiles != nil {
 		found = v.Quantiles(shares...)

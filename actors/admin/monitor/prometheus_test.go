@@ -68,7 +68,7 @@ func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 	r := metrics.NewRegistry()
 	f := New(&config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}, r)
-	for role, want := range map[string]int{"": 0, ReadOnly: 0, Leader: 1, Follower: 1, Observer: 1} {
+	for role, want := range map[string]int{"": 0, ModeReadOnly: 0, ModeLeader: 1, ModeFollower: 1, ModeObserver: 1} {
 		r.SetRole(role)
 		got := -1
 		for _, m := range table {
@@ -103,8 +103,8 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 		return values
 	}
 	for role, want := range map[string]map[string]float64{
-		Leader:   {"IsLeader": 1, "IsFollower": 0, "SyncedFollowers": 2, "EphemeralsCount": 7, "Zxid": 1<<32 + 5},
-		Follower: {"IsLeader": 0, "IsFollower": 1, "SyncedFollowers": 0, "IsStandalone": 0},
+		ModeLeader:   {"IsLeader": 1, "IsFollower": 0, "SyncedFollowers": 2, "EphemeralsCount": 7, "Zxid": 1<<32 + 5},
+		ModeFollower: {"IsLeader": 0, "IsFollower": 1, "SyncedFollowers": 0, "IsStandalone": 0},
 	} {
 		values := gather(role)
 		for name, value := range want {
@@ -114,7 +114,7 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 		}
 	}
 	cfg.Keeper.Hidden = wire.AllFeatures
-	if values := gather(Leader); len(values) > 0 {
+	if values := gather(ModeLeader); len(values) > 0 {
 		t.Errorf("Keeper metrics with keeper.features=none = %v, want none", values)
 	}
 }

@@ -16,15 +16,15 @@ const defaultTraceMask = 0b100110010
 
 // The modes of a server. The mode is "" while a member of an ensemble has no leader.
 const (
-	Standalone = "standalone"
-	Leader     = "leader"
-	Follower   = "follower"
-	Observer   = "observer"
-	ReadOnly   = metrics.ReadOnly
+	ModeStandalone = "standalone"
+	ModeLeader     = "leader"
+	ModeFollower   = "follower"
+	ModeObserver   = "observer"
+	ModeReadOnly   = metrics.RoleReadOnly
 )
 
-// NotServing is the answer to requests that can't be answered while the server does not serve clients.
-const NotServing = "This ZooKeeper instance is not currently serving requests"
+// NotServingMessage is the answer to requests that can't be answered while the server does not serve clients.
+const NotServingMessage = "This ZooKeeper instance is not currently serving requests"
 
 // ServerInfo has the configuration, metrics and status that are available without asking the tree actor. It is safe for
 // concurrent use.
@@ -63,13 +63,13 @@ func (f *ServerInfo) ServerControl() ServerControl {
 
 // New returns the ServerInfo for a configuration and its metrics.
 func New(cfg *config.Config, m *metrics.Registry) *ServerInfo {
-	f := &ServerInfo{Config: cfg, Metrics: m, Version: version.ReadBuild().ZooKeeperFormat(), Now: time.Now}
+	f := &ServerInfo{Config: cfg, Metrics: m, Version: version.ReadBuild().ZooKeeperVersionString(), Now: time.Now}
 	openFiles := cached(0, countFiles)
 	expiry := cached(time.Hour, func() uint64 { return uint64(max(cfg.FirstExpiry().Unix(), 0)) })
 	f.Host = func() Host {
 		h := inspect(cfg, openFiles)
 		if c := f.CredentialStatus.Load(); c != nil {
-			h.CertificateExpiry = uint64(max(c.FirstExpiry.Unix(), 0))
+			h.CertificateExpiry = uint64(max(c.EarliestExpiry.Unix(), 0))
 		} else {
 			h.CertificateExpiry = expiry()
 		}
@@ -104,13 +104,13 @@ func (f *ServerInfo) ActiveConfig() *config.Config {
 // SetWhitelist replaces the whitelist of four-letter words.
 func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.words.Store(&words) }
 
-// SetKeeperAllowList replaces the function by which KeeperDenies checks four-letter words, after a configuration
+// SetKeeperAllowList replaces the function by which DeniedByKeeperAllowList checks four-letter words, after a configuration
 // reload.
 func (f *ServerInfo) SetKeeperAllowList(denies func(word string) bool) { f.denies.Store(&denies) }
 
-// KeeperDenies reports whether a four-letter word is missing from ClickHouse Keeper's four_letter_word_allow_list, as
+// DeniedByKeeperAllowList reports whether a four-letter word is missing from ClickHouse Keeper's four_letter_word_allow_list, as
 // of the last configuration reload.
-func (f *ServerInfo) KeeperDenies(word string) bool {
+func (f *ServerInfo) DeniedByKeeperAllowList(word string) bool {
 	if denies := f.denies.Load(); denies != nil {
 		return (*denies)(word)
 	}
@@ -128,8 +128,8 @@ func (f *ServerInfo) IsWhitelisted(word string) bool {
 // Mode returns the server's mode, or "" for a member without a leader. A standalone server that replicates from an
 // Apache ZooKeeper ensemble during a migration reports itself as an observer.
 func (f *ServerInfo) Mode() string {
-	if !f.Config.Ensemble() && f.Metrics.Role() != Observer {
-		return Standalone
+	if !f.Config.Ensemble() && f.Metrics.Role() != ModeObserver {
+		return ModeStandalone
 	}
 	return f.Metrics.Role()
 }
@@ -137,13 +137,13 @@ func (f *ServerInfo) Mode() string {
 // HasQuorum reports whether this server is the leader, has a leader, or is standalone. It is false in read-only mode.
 func (f *ServerInfo) HasQuorum() bool {
 	role := f.Metrics.Role()
-	return f.Mode() != "" && role != "" && role != ReadOnly
+	return f.Mode() != "" && role != "" && role != ModeReadOnly
 }
 
 // ZabPhase returns the phase of Zab in which a member is: election, synchronization or broadcast.
 func (f *ServerInfo) ZabPhase() string {
 	switch {
-	case f.Mode() != "" && f.Mode() != ReadOnly:
+	case f.Mode() != "" && f.Mode() != ModeReadOnly:
 		return "broadcast"
 	case wire.ServerID(f.Metrics.Ensemble.Leader.Load()) != wire.Nobody:
 		return "synchronization"

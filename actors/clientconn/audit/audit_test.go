@@ -24,7 +24,7 @@ import (
 func request(q wire.Request, out znode.Outcome, auth ...wire.ID) *record {
 	ip := wire.ID{Scheme: "ip", ID: "127.0.0.1"}
 	return &record{Record: &schema.Record{Op: q.Op(), Session: 0x100005e45ec0000, Request: q, Auth: append([]wire.ID{ip}, auth...)},
-		txn: &znode.Txn{}, out: &out, here: true}
+		txn: &znode.Txn{}, out: &out, clientIsLocal: true}
 }
 
 // TestAuditEvents_MatchZooKeeperFormat: the expected lines are those that Apache ZooKeeper 3.9.6 writes for the same requests.
@@ -70,7 +70,7 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c.want) {
 			t.Errorf("%T is logged as\n\t%q, not\n\t%q", c.r.Request, got, c.want)
 		}
-		if c.r.here = false; len(events(c.r, "zk")) > 0 {
+		if c.r.clientIsLocal = false; len(events(c.r, "zk")) > 0 {
 			t.Errorf("a %T request from another server's client was audited, want no event", c.r.Request)
 		}
 	}
@@ -91,7 +91,7 @@ func TestEvents_ReconfigIsAuditedWithItsResult(t *testing.T) {
 
 // TestAdminEvent_MarksAndEscapesUnverifiedNames: an unverified user name is marked as such, and is escaped so that it cannot forge a field.
 func TestAdminEvent_MarksAndEscapesUnverifiedNames(t *testing.T) {
-	got := AdminEvent{IP: "10.0.0.7", Users: []string{"bob" + responder.UnverifiedSuffix, "a,b\t"}, Operation: "restore", Failed: true}.event()
+	got := AdminEvent{IP: "10.0.0.7", Users: []string{"bob" + responder.UnverifiedUserSuffix, "a,b\t"}, Operation: "restore", Failed: true}.event()
 	if want := "user=10.0.0.7,bob(unproven),a\\x2cb\\t\tip=10.0.0.7\toperation=restore\tresult=failure"; got.text != want || !got.failed {
 		t.Errorf("%q, want %q", got.text, want)
 	}
@@ -100,7 +100,7 @@ func TestAdminEvent_MarksAndEscapesUnverifiedNames(t *testing.T) {
 // TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds: every server logs the deletion of ephemerals at the end of a session.
 func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	r := request(&wire.CloseSession{}, znode.Outcome{})
-	r.here, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangePut, Path: "/p"}, {Kind: znode.Remove, Path: "/p/e"}}}
+	r.clientIsLocal, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangeMetadata, Path: "/p"}, {Kind: znode.ChangeDelete, Path: "/p/e"}}}
 	var got []byte
 	for _, e := range events(r, "zk") {
 		for line := range e.lines {
@@ -142,7 +142,7 @@ type file struct {
 	lines []string
 }
 
-func (f *file) Append(line []byte) error {
+func (f *file) WriteUncounted(line []byte) error {
 	f.hangs.Store(true)
 	<-f.free
 	f.mu.Lock()

@@ -22,9 +22,9 @@ import (
 // record is an applied transaction with its outcome.
 type record struct {
 	*schema.Record
-	txn  *znode.Txn
-	out  *znode.Outcome
-	here bool // the client is connected to this server
+	txn           *znode.Txn
+	out           *znode.Outcome
+	clientIsLocal bool // the client is connected to this server
 }
 
 // event is a line of the log.
@@ -59,7 +59,7 @@ func events(r *record, self string) []event {
 	if r.Op == wire.OpCloseSession {
 		return ephemerals(r, self)
 	}
-	if !r.here {
+	if !r.clientIsLocal {
 		return nil
 	}
 	if r.Op == wire.OpReconfigured { // the record with the outcome of a reconfig request
@@ -83,7 +83,7 @@ func events(r *record, self string) []event {
 func ephemerals(r *record, self string) []event {
 	paths := r.txn.DeferredRemovals
 	for _, c := range r.txn.Changes {
-		if c.Kind == znode.Remove {
+		if c.Kind == znode.ChangeDelete {
 			paths = append(paths, c.Path)
 		}
 	}

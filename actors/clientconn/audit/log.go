@@ -28,7 +28,7 @@ const (
 )
 
 // File is the file to which the events are written. Each call of Append has one line.
-type File interface{ Append(line []byte) error }
+type File interface{ WriteUncounted(line []byte) error }
 
 // Options configure a Log.
 type Options struct {
@@ -49,7 +49,7 @@ type Log struct {
 	waiting  []event
 	bytes    int       // bytes of the pending events, excluding the paths of deleted ephemerals
 	paths    int       // bytes of the deleted ephemerals' paths in the pending events
-	missing  int       // number of events dropped since the last one was queued
+	dropped  int       // number of events dropped since the last one was queued
 	warnedAt time.Time // when the server last warned that the audit file is too slow
 	closed   bool
 
@@ -106,7 +106,7 @@ func (l *Log) add(list ...event) {
 			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough")
 		}
 		if !l.o.BlockWhenFull {
-			l.missing += max(len(list), len(list[0].deleted))
+			l.dropped += max(len(list), len(list[0].deleted))
 			return
 		}
 	}
@@ -119,10 +119,10 @@ func (l *Log) add(list ...event) {
 
 // put appends events to the queue. The caller holds the lock.
 func (l *Log) put(list ...event) {
-	if l.missing > 0 {
-		l.o.Log.Error().Str("code", "audit_events_dropped").Int("events", l.missing).Msg("events are missing from the audit log: its buffer was full")
-		l.waiting = append(l.waiting, gap(l.missing))
-		l.missing = 0
+	if l.dropped > 0 {
+		l.o.Log.Error().Str("code", "audit_events_dropped").Int("events", l.dropped).Msg("events are missing from the audit log: its buffer was full")
+		l.waiting = append(l.waiting, gap(l.dropped))
+		l.dropped = 0
 	}
 	now := time.Now()
 	for _, e := range list {
@@ -192,13 +192,13 @@ func (l *Log) append(line []byte) {
 func (l *Log) try(line []byte) error {
 	if l.failed > 0 {
 		for line := range gap(l.failed).lines {
-			if err := l.o.File.Append(line); err != nil {
+			if err := l.o.File.WriteUncounted(line); err != nil {
 				return err
 			}
 		}
 		l.report()
 	}
-	if err := l.o.File.Append(line); err != nil {
+	if err := l.o.File.WriteUncounted(line); err != nil {
 		return err
 	}
 	if l.failing {

@@ -11,9 +11,9 @@ import (
 
 // authenticator returns an Authenticator that follows reloads of the configuration's credentials.
 func authenticator(c *config.Config, log zerolog.Logger) *session.Authenticator {
-	current := config.CacheUntilRotation(c, func(c *config.Config) *session.Authenticator { return authenticatorFor(c, log) })
+	current := config.MemoizePerCredentials(c, func(c *config.Config) *session.Authenticator { return authenticatorFor(c, log) })
 	a := *current()
-	a.Reloaded = current
+	a.Current = current
 	return &a
 }
 
@@ -29,7 +29,7 @@ func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticat
 		}
 		a.NewSASLServer = service.NewSASLServer
 	case c.Secure.Login.Users != nil:
-		a.NewSASLServer = func() sasl.Server { return sasl.NewRotatingDigestServer(c.Secure.Login.Passwords) }
+		a.NewSASLServer = func() sasl.Server { return sasl.NewMultiPasswordDigestServer(c.Secure.Login.Passwords) }
 	}
 	return a
 }

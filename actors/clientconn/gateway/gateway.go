@@ -25,19 +25,19 @@ import (
 	"troupe/wire"
 )
 
-// perSession is the maximum number of outstanding operations per connection.
-const perSession = 512
+// maxOutstandingPerConn is the maximum number of outstanding operations per connection.
+const maxOutstandingPerConn = 512
 
 // Reasons why the gateway refuses or disconnects clients.
 const (
-	tooManyOfAddress disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
-	tooManyInAll     disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
-	silentEvicted    disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
-	noDescriptors    disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
-	evicted          disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
-	cannotAccept     disconnects.Reason = "no client connections can be accepted at the moment"
-	rebuilding       disconnects.Reason = "connection closed: this server is reloading its data from disk"
-	failed           disconnects.Reason = "connection closed: the server failed while it processed this client's request"
+	tooManyOfAddress   disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
+	tooManyConnections disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
+	silentEvicted      disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
+	noDescriptors      disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
+	evicted            disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
+	cannotAccept       disconnects.Reason = "no client connections can be accepted at the moment"
+	rebuilding         disconnects.Reason = "connection closed: this server is reloading its data from disk"
+	failed             disconnects.Reason = "connection closed: the server failed while it processed this client's request"
 )
 
 // leaderWaitPeerTimeouts is how long clients wait for a new leader, in multiples of peerTimeout. An election takes at
@@ -108,18 +108,18 @@ type Options struct {
 
 // Gateway is the actor that accepts clients.
 type Gateway struct {
-	o         Options
-	limits    *limits
-	silent    silent
-	listeners []net.Listener
-	serve     *Serve // nil while the server does not serve
-	settings  *session.Settings
-	props     *actor.Props     // shared by all session actors
-	spawning  *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
-	next      watch.ConnID
-	free      func(*client)      // forgets a connection; may be called from any goroutine
-	sessions  map[string]*client // connections by the id of their actor's PID
-	pause     *pause             // nil unless writes are paused
+	o           Options
+	limits      *limits
+	silent      silent
+	listeners   []net.Listener
+	serve       *Serve // nil while the server does not serve
+	settings    *session.Settings
+	props       *actor.Props     // shared by all session actors
+	spawning    *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
+	next        watch.ConnID
+	releaseSlot func(*client)      // forgets a connection; may be called from any goroutine
+	sessions    map[string]*client // connections by the id of their actor's PID
+	pause       *pause             // nil unless writes are paused
 }
 
 // client is a connection and its actor.
@@ -149,13 +149,13 @@ func (s *client) leave() {
 func New(o Options) *Gateway {
 	g := &Gateway{o: o, limits: newLimits(o.Config.MaxClientCnxns, o.Config.MaxCnxns, MaxClientSockets(o.Config)), silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client),
 		settings: &session.Settings{SharedLimits: session.NewSharedLimits(o.Admission),
-			MaxOutstanding: perSession, MaxFrame: o.Config.JuteMaxBuffer, ConnectTimeout: o.Config.SessionlessTimeout,
-			Limits: connection.Limits{MaxLeaderWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(o.Config), MinTimeout: o.Config.MinSessionTimeout, MaxTimeout: o.Config.MaxSessionTimeout,
-				RequiredSchemes: o.Config.Secure.Login.Required,
-				LocalSessions:   o.Config.UsesLocalSessions(), UpgradeSessions: o.Config.UpgradeSessions, LinearizableReads: o.Config.LinearizableReads},
+			MaxOutstanding: maxOutstandingPerConn, MaxFrameBytes: o.Config.JuteMaxBuffer, ConnectTimeout: o.Config.SessionlessTimeout,
+			Limits: connection.Limits{MaxLeaderWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(o.Config), MinSessionTimeout: o.Config.MinSessionTimeout, MaxSessionTimeout: o.Config.MaxSessionTimeout,
+				RequiredAuthSchemes: o.Config.Secure.Login.Required,
+				LocalSessions:       o.Config.UsesLocalSessions(), UpgradeSessions: o.Config.UpgradeSessions, LinearizableReads: o.Config.LinearizableReads},
 			Auth:            authenticator(o.Config, o.Log),
-			FourLetterWords: o.FourLetterWords, Metrics: o.Metrics, Log: o.Log, Disconnects: disconnects.New(o.Log)}}
-	g.free = func(s *client) {
+			FourLetterWords: o.FourLetterWords, Metrics: o.Metrics, Log: o.Log, DisconnectLog: disconnects.New(o.Log)}}
+	g.releaseSlot = func(s *client) {
 		g.limits.leave(s.remote)
 		g.silent.forget(s.remote)
 		g.o.Metrics.RemoveConnection(uint64(s.id))
@@ -223,7 +223,7 @@ func (g *Gateway) Receive(c actor.Context) {
 		}
 	case *actor.Stopped:
 		g.o.Admission.Stop()
-		g.settings.Disconnects.Close()
+		g.settings.DisconnectLog.Close()
 	}
 }
 
@@ -235,7 +235,7 @@ func (g *Gateway) open(c actor.Context) {
 		case ln == nil:
 			continue
 		case ln == g.o.TLSListener || unified:
-			ln = g.o.TLS.Listen(ln, ln != g.o.TLSListener, g.settings.Disconnects, &g.o.Metrics.Traffic)
+			ln = g.o.TLS.Listen(ln, ln != g.o.TLSListener, g.settings.DisconnectLog, &g.o.Metrics.Traffic)
 		}
 		g.listeners = append(g.listeners, ln)
 		g.listen(c, ln)
@@ -257,15 +257,15 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 				evict, refusal := g.admit(tlsserver.RemoteAddr(conn).Addr())
 				if refusal != nil {
 					g.o.Metrics.RejectedConnections.Add(1)
-					g.settings.Disconnects.Add(tlsserver.RemoteAddr(conn), refusal)
+					g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(conn), refusal)
 					_ = conn.Close() // the connection was not used
 					continue
 				}
 				root.Send(self, &accepted{conn, evict})
 			case errors.Is(err, net.ErrClosed):
 				return
-			case temporary(err):
-				g.settings.Disconnects.Add(netip.AddrPort{}, disconnects.NewError(cannotAccept, "error", err.Error()))
+			case isRetryable(err):
+				g.settings.DisconnectLog.Add(netip.AddrPort{}, disconnects.NewError(cannotAccept, "error", err.Error()))
 				time.Sleep(10 * time.Millisecond) // wait for other connections to close
 			default:
 				root.Send(self, &listenerFailed{fmt.Errorf("accepting client connections: %w", err)})
@@ -281,11 +281,11 @@ func (g *Gateway) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.E
 	if evict, refusal = g.limits.admit(ip); refusal == nil {
 		return evict, nil
 	}
-	over := g.silent.oldest(ip, refusal.Reason == tooManyInAll, time.Now())
+	over := g.silent.oldest(ip, refusal.Reason == tooManyConnections, time.Now())
 	if over == nil {
 		return evict, refusal
 	}
-	g.settings.Disconnects.Add(tlsserver.RemoteAddr(over.conn), disconnects.NewError(silentEvicted))
+	g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(over.conn), disconnects.NewError(silentEvicted))
 	over.leave()
 	_ = over.conn.Close() // the evicted connection has sent nothing
 	return g.limits.admit(ip)
@@ -326,12 +326,12 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	if tc, ok := socket.(*net.TCPConn); ok {
 		_ = tc.SetKeepAlive(g.o.Config.TCPKeepAlive)
 	}
-	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.AddConnection(uint64(g.next), remote), free: g.free}
+	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.AddConnection(uint64(g.next), remote), free: g.releaseSlot}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.leave, ID: g.next, Identities: identities,
-		RemoteIP: tlsserver.JavaAddress(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
+		RemoteIP: tlsserver.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil {
-		o.Tree, o.Role, o.Service, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
+		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
 	}
 	g.silent.add(s)
 	s.actor = session.New(o)
@@ -353,8 +353,8 @@ func (g *Gateway) forget(who *actor.PID) {
 func (g *Gateway) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if s := g.sessions[m.Child.Id]; s != nil {
 		g.forget(m.Child)
-		s.actor.ReleaseAfterFailure()
-		g.settings.Disconnects.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(failed))
+		s.actor.ReleaseAfterPanic()
+		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(failed))
 		_ = s.conn.Close() // the connection may be closed already
 	}
 	c.Stop(m.Child)

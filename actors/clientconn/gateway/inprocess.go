@@ -25,7 +25,7 @@ func (g *Gateway) onAcceptInProcess(c actor.Context, m *AcceptInProcess) {
 	evict, refusal := g.limits.admit(m.Conn.ClientAddr.Addr())
 	if refusal != nil {
 		g.o.Metrics.RejectedConnections.Add(1)
-		g.settings.Disconnects.Add(m.Conn.ClientAddr, refusal)
+		g.settings.DisconnectLog.Add(m.Conn.ClientAddr, refusal)
 		_ = m.Conn.Close() // the connection was not used
 		return
 	}

@@ -44,7 +44,7 @@ func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Er
 	case l.perIP > 0 && l.byIP[ip] >= l.perIP:
 		return evict, disconnects.NewError(tooManyOfAddress, "maxClientCnxns", l.perIP)
 	case l.total > 0 && l.open >= l.total:
-		return evict, disconnects.NewError(tooManyInAll, "maxCnxns", l.total)
+		return evict, disconnects.NewError(tooManyConnections, "maxCnxns", l.total)
 	case l.sockets > 0 && l.open >= l.sockets:
 		if evict = l.largest(); l.byIP[evict] < l.byIP[ip]+2 || l.open >= l.sockets+maxEvicting {
 			return netip.Addr{}, disconnects.NewError(noDescriptors, "code", "descriptors_refused", "connections", l.byIP[ip], "max_connections", l.sockets)
@@ -76,8 +76,8 @@ func (l *limits) leave(ip netip.Addr) {
 	}
 }
 
-// temporary reports whether accepting may work again later.
-func temporary(err error) bool {
+// isRetryable reports whether accepting may work again later.
+func isRetryable(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) ||
 		errors.Is(err, syscall.ECONNABORTED) || errors.Is(err, syscall.ENOBUFS) || errors.Is(err, syscall.ENOMEM) ||
 		errors.Is(err, syscall.ENOSPC) // epoll accepts no more connections: fs.epoll.max_user_watches

@@ -98,8 +98,8 @@ func TestAcceptErrors_RetryableOnesAreRecognized(t *testing.T) {
 	wrap := func(err error) error { return &os.SyscallError{Syscall: "accept", Err: err} }
 	for err, want := range map[error]bool{syscall.EMFILE: true, syscall.ENFILE: true, syscall.ECONNABORTED: true,
 		syscall.ENOBUFS: true, syscall.ENOMEM: true, syscall.ENOSPC: true, syscall.EINVAL: false, syscall.EBADF: false} {
-		if temporary(wrap(err)) != want {
-			t.Errorf("%v: got %v; want the opposite", err, temporary(err))
+		if isRetryable(wrap(err)) != want {
+			t.Errorf("%v: got %v; want the opposite", err, isRetryable(err))
 		}
 	}
 }

@@ -36,7 +36,7 @@ func Open(b config.Binding, listen func(network, address string) (net.Listener, 
 		if err == nil {
 			continue
 		}
-		if errors.Is(err, syscall.EADDRINUSE) || i == 0 && !b.Optional {
+		if errors.Is(err, syscall.EADDRINUSE) || i == 0 && !b.SkipUnusableHosts {
 			return nil, errors.Join(err, closeAll(o.all))
 		}
 		skipped = append(skipped, err)

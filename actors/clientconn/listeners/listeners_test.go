@@ -64,7 +64,7 @@ func TestOpen_BindsTheRightAddressesPerHost(t *testing.T) {
 		{[]string{"127.0.0.1", taken}, true, nil},
 	} {
 		var got []string
-		ln, err := Open(config.Binding{Hosts: c.hosts, Optional: c.optional}, func(network, address string) (net.Listener, error) {
+		ln, err := Open(config.Binding{Hosts: c.hosts, SkipUnusableHosts: c.optional}, func(network, address string) (net.Listener, error) {
 			host, _, _ := net.SplitHostPort(address)
 			if err := map[string]error{missing: syscall.EADDRNOTAVAIL, taken: syscall.EADDRINUSE}[host]; err != nil {
 				return nil, err

@@ -16,10 +16,10 @@ import (
 // admit blocks until admission control accepts the next batch of requests, which is a prefix of the given frames, and
 // returns that batch as a message for the session actor. The second argument is the memory reservation of a large
 // request, or nil for ordinary requests. The last one is when the requests were read.
-func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) (*Frames, error) {
+func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (*Frames, error) {
 	w := r.window
 	perReply := int(w.replyBytes.Load())
-	n, extra := nextBatch(frames, w.MaxBatch()*fair.UnitBytes/(fair.UnitBytes+perReply))
+	n, extra := nextBatch(frames, w.BatchCostLimit()*fair.UnitBytes/(fair.UnitBytes+perReply))
 	m := &Frames{ReceivedAt: at, Frames: frames[:n:n], ExtraOps: extra}
 	if large != nil { // one credit was already taken when the large request's memory was reserved
 		m.LargeBytes, m.Grants[1] = large.size, large.grant
@@ -33,7 +33,7 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 	if !ok {
 		return nil, net.ErrClosed
 	}
-	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.all.SampleStride())
+	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.all.PathSamplingInterval())
 	if a.ThrottledFor > 0 {
 		m.ReceivedAt = time.Now() // time spent in a configured rate limit must not count as server latency
 	} else if !r.silent && large == nil {
@@ -49,8 +49,8 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 // the client holds too much memory in watches or ephemerals.
 func (r *reader) describe(m *Frames) admission.Batch {
 	w := r.window
-	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps, AnsweredLocally: !r.linearizable, AlreadyThrottled: m.LargeBytes > 0}
-	noWatches := w.IsRefused(admission.Watches)
+	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps, AnsweredLocally: !r.linearizable, AlreadyRateLimited: m.LargeBytes > 0}
+	noWatches := w.IsRefusedForMemory(admission.Watches)
 	for i := range m.Frames {
 		f := &m.Frames[i]
 		b.Bytes += len(f.Body) + frameBytes
@@ -60,14 +60,14 @@ func (r *reader) describe(m *Frames) admission.Batch {
 			if wire.CreatesEphemeral(f.Request) {
 				size := int64(len(f.Body) / max(wire.Cost(f.Request), 1))
 				w.ephemeralBytes.Store(max(size, (7*w.ephemeralBytes.Load()+size)/8))
-				f.OverMemoryLimit = w.IsRefused(admission.Ephemerals)
+				f.OverMemoryLimit = w.IsRefusedForMemory(admission.Ephemerals)
 			}
 		default:
 			b.AnsweredLocally = b.AnsweredLocally && answeredAtOnce(f.Request)
 			f.OverMemoryLimit = noWatches && setsWatch(f.Request)
 		}
 		if f.OverMemoryLimit {
-			w.CountRefusal()
+			w.CountMemoryRefusal()
 		}
 	}
 	switch m.Frames[0].Op {

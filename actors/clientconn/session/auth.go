@@ -29,18 +29,18 @@ func (s *Session) Authenticate(q wire.Request) connection.AuthResult {
 
 func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	if q.Scheme == "x509" && len(s.o.Identities) > 0 { // the TLS handshake has already authenticated x509 clients
-		return connection.AuthResult{Reply: &responder.PresetReply{}}
+		return connection.AuthResult{Reply: &responder.PrecomputedReply{}}
 	}
 	auth := s.o.Auth.now()
 	ids, verdict := auth.Authenticate(q.Scheme, q.Auth)
 	if q.Scheme == "ensemble" {
-		s.countName(verdict, len(q.Auth) > 0)
+		s.countEnsembleAuth(verdict, len(q.Auth) > 0)
 	}
 	switch verdict {
 	case authn.Authenticated:
-		p := connection.AuthResult{IDs: ids, Reply: &responder.PresetReply{}}
+		p := connection.AuthResult{IDs: ids, Reply: &responder.PrecomputedReply{}}
 		if auth.IsWrongSuperPassword(ids) {
-			s.o.Disconnects.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))
+			s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))
 			p.Delay = s.delay()
 		}
 		return p
@@ -51,8 +51,8 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	}
 }
 
-// countName updates the metrics of the "ensemble" auth scheme, by which a client checks the ensemble's name.
-func (s *Session) countName(v authn.Verdict, named bool) {
+// countEnsembleAuth updates the metrics of the "ensemble" auth scheme, by which a client checks the ensemble's name.
+func (s *Session) countEnsembleAuth(v authn.Outcome, named bool) {
 	switch t := &s.o.Metrics.Traffic; {
 	case v == authn.Disconnect:
 		t.EnsembleAuthFailed.Add(1)
@@ -66,5 +66,5 @@ func (s *Session) countName(v authn.Verdict, named bool) {
 // rejectAuth replies AuthFailed and closes the connection.
 func (s *Session) rejectAuth(body wire.Body, why connection.Reason, fields ...any) connection.AuthResult {
 	s.o.Metrics.AuthFailed.Add(1)
-	return connection.AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed, Body: body}, CloseReason: &connection.CloseReason{Reason: why, Fields: fields}}
+	return connection.AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed, Body: body}, CloseReason: &connection.CloseReason{Reason: why, Fields: fields}}
 }

@@ -3,20 +3,20 @@ package session
 import "sync"
 
 const (
-	firstBuffer = 4 << 10  // size of a connection's first buffer
-	keepBuffer  = 64 << 10 // size of the largest pooled buffer
+	initialBuffer   = 4 << 10  // size of a connection's first buffer
+	maxPooledBuffer = 64 << 10 // size of the largest pooled buffer
 )
 
 // buffer is a read buffer. Most connections are idle, so a connection holds one only while it contains data.
 type buffer struct{ bytes []byte }
 
-// bufferPools holds unused buffers by size class: powers of two from firstBuffer to keepBuffer.
+// bufferPools holds unused buffers by size class: powers of two from initialBuffer to maxPooledBuffer.
 var bufferPools = [...]sync.Pool{{}, {}, {}, {}, {}}
 
 // class returns the index in bufferPools for a buffer size. kept is false if that size is not pooled.
 func class(size int) (i int, kept bool) {
 	for i = range bufferPools {
-		if firstBuffer<<i == size {
+		if initialBuffer<<i == size {
 			return i, true
 		}
 	}

@@ -22,9 +22,9 @@ type xidMapper struct {
 // closeXid is the xid with which ClickHouse closes its session.
 const closeXid = math.MaxInt64
 
-// short converts a client's 64-bit xid to the 31-bit xid that the server uses. Reserved xids are negative, and stay the
+// toShort converts a client's 64-bit xid to the 31-bit xid that the server uses. Reserved xids are negative, and stay the
 // same.
-func (n *xidMapper) short(full int64) wire.Xid {
+func (n *xidMapper) toShort(full int64) wire.Xid {
 	switch {
 	case full < 0:
 		return wire.Xid(max(full, math.MinInt32))
@@ -36,8 +36,8 @@ func (n *xidMapper) short(full int64) wire.Xid {
 	return wire.Xid(full & math.MaxInt32)
 }
 
-// full converts a 31-bit xid back to the client's 64-bit xid. The request must be among the client's last 2^31.
-func (n *xidMapper) full(short wire.Xid) int64 {
+// toFull converts a 31-bit xid back to the client's 64-bit xid. The request must be among the client's last 2^31.
+func (n *xidMapper) toFull(short wire.Xid) int64 {
 	if short < 0 {
 		return int64(short)
 	}
@@ -93,7 +93,7 @@ func (u *decompressingConn) Read(b []byte) (int, error) {
 // xid64 returns the function that widens xids in replies to 64 bits, or nil if the client uses 32.
 func (s *Session) xid64() func(wire.Xid) int64 {
 	if s.dialect.Xid64 {
-		return s.in.xidMapper.full
+		return s.in.xidMapper.toFull
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func TestReader_DecodesEveryClickHouseDialect(t *testing.T) {
 				continue
 			}
 			for _, f := range frames.Frames {
-				if full := first + int64(len(got)); hello.Dialect.Xid64 && (xids.short(full) != f.Xid || xids.full(f.Xid) != full) {
+				if full := first + int64(len(got)); hello.Dialect.Xid64 && (xids.toShort(full) != f.Xid || xids.toFull(f.Xid) != full) {
 					t.Fatalf("%+v: 64-bit xid %d was mapped to %d, which does not map back", hello.Dialect, full, f.Xid)
 				}
 				if f.Trace != nil {
@@ -85,14 +85,14 @@ func dialectFrame(d wire.Dialect, xid int64, q wire.Request) []byte {
 func TestXidMapper_RoundTrips64BitXids(t *testing.T) {
 	var n xidMapper
 	for _, full := range []int64{1, 2, math.MaxInt32, 1 << 31, 1<<32 - 2, 1 << 32, 1<<40 + 5, -2, -4} {
-		if got := n.full(n.short(full)); got != full || n.short(full) < 0 && full > 0 {
+		if got := n.toFull(n.toShort(full)); got != full || n.toShort(full) < 0 && full > 0 {
 			t.Errorf("xid %d round-trips to %d, want the same xid by way of one of the same sign", full, got)
 		}
 	}
-	old := n.short(1<<40 + 6)
-	last := n.short(closeXid)
-	if n.full(old) != 1<<40+6 || n.full(last) != closeXid {
-		t.Errorf("got %d and %d; want the original 64-bit xids", n.full(old), n.full(last))
+	old := n.toShort(1<<40 + 6)
+	last := n.toShort(closeXid)
+	if n.toFull(old) != 1<<40+6 || n.toFull(last) != closeXid {
+		t.Errorf("got %d and %d; want the original 64-bit xids", n.toFull(old), n.toFull(last))
 	}
 }
 

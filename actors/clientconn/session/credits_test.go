@@ -25,7 +25,7 @@ func TestCredits_BalanceMayGoNegative(t *testing.T) {
 	default:
 	}
 	c.Release(2)
-	if !wait.For(t, got) {
+	if !wait.Receive(t, got) {
 		t.Error("acquiring credits failed; want it to succeed")
 	}
 }
@@ -48,7 +48,7 @@ func TestCredits_FirstComeFirstServed(t *testing.T) {
 	}
 	for i := range 3 {
 		c.Release(map[bool]int{true: 100, false: 1}[i == 0])
-		if first := wait.For(t, got); first != i {
+		if first := wait.Receive(t, got); first != i {
 			t.Fatalf("waiter %d was served at position %d, want FIFO order", first, i)
 		}
 	}
@@ -62,7 +62,7 @@ func TestCredits_CloseUnblocksAcquire(t *testing.T) {
 	}
 	c.Close()
 	for range 3 {
-		if wait.For(t, got) {
+		if wait.Receive(t, got) {
 			t.Error("a blocked Acquire returned true after Close, want false")
 		}
 	}

@@ -37,17 +37,17 @@ func malformed(err error) bool {
 	return errors.As(err, &cut) && slices.Contains([]disconnects.Reason{tooLong, badRequest, badHello, tlsHello, httpHello}, cut.Reason)
 }
 
-// because returns the error that explains why the connection closes: the given reason or, if that is nil, the socket's
+// closeError returns the error that explains why the connection closes: the given reason or, if that is nil, the socket's
 // read error, or errClosed.
-func (s *Session) because(e *connection.CloseReason) error {
+func (s *Session) closeError(e *connection.CloseReason) error {
 	switch {
 	case e != nil:
 		if e.Reason == connection.TooManyIdentities {
 			s.o.Metrics.AuthFailed.Add(1)
 		}
 		return disconnects.NewError(disconnects.Reason(e.Reason), e.Fields...)
-	case s.broken != nil:
-		return s.broken
+	case s.readErr != nil:
+		return s.readErr
 	}
 	return errClosed
 }
@@ -56,8 +56,8 @@ func (s *Session) because(e *connection.CloseReason) error {
 // follow from it.
 func (s *Session) setCloseReason(why error) {
 	var cut *disconnects.Error
-	if !errors.As(s.why, &cut) {
-		s.why = why
+	if !errors.As(s.closeReason, &cut) {
+		s.closeReason = why
 	}
 }
 
@@ -66,19 +66,19 @@ func (s *Session) setCloseReason(why error) {
 func (s *Session) logDisconnect() {
 	var cut *disconnects.Error
 	id := s.conn.Session()
-	if !errors.As(s.why, &cut) {
-		s.o.Log.Debug().Stringer("session", id).Stringer("client", s.o.Stats.Remote).AnErr("why", s.why).Msg("connection closed")
+	if !errors.As(s.closeReason, &cut) {
+		s.o.Log.Debug().Stringer("session", id).Stringer("client", s.o.Stats.Remote).AnErr("why", s.closeReason).Msg("connection closed")
 		return
 	}
-	s.countEnd(cut.Reason)
+	s.countDisconnect(cut.Reason)
 	if id != 0 {
 		cut = disconnects.NewError(cut.Reason, append([]any{"session", id.String()}, cut.Fields...)...)
 	}
-	s.o.Disconnects.Add(s.o.Stats.Remote, cut)
+	s.o.DisconnectLog.Add(s.o.Stats.Remote, cut)
 }
 
-// countEnd increments the metric for a disconnect reason, if that reason has one.
-func (s *Session) countEnd(why disconnects.Reason) {
+// countDisconnect increments the metric for a disconnect reason, if that reason has one.
+func (s *Session) countDisconnect(why disconnects.Reason) {
 	switch t := &s.o.Metrics.Traffic; why {
 	case noHello:
 		t.SessionlessTimeouts.Add(1)
@@ -89,15 +89,15 @@ func (s *Session) countEnd(why disconnects.Reason) {
 	}
 }
 
-// onBroken handles a read error or EOF.
-func (s *Session) onBroken(m *ReadFailed, do []connection.Effect) []connection.Effect {
+// onReadFailed handles a read error or EOF.
+func (s *Session) onReadFailed(m *ReadFailed, do []connection.Effect) []connection.Effect {
 	if malformed(m.Err) {
 		s.o.Metrics.BadFrames.Add(1)
 	}
 	if s.state != open || s.conn.State() == connection.Ending && (s.out.draining || len(s.queue) > 0) {
 		return do // keep the connection open until the last reply is written
 	}
-	s.broken = m.Err
+	s.readErr = m.Err
 	return s.conn.OnClientClosed(do)
 }
 

@@ -12,13 +12,13 @@ import (
 // requests, and the cache of encoded child lists.
 type SharedLimits struct {
 	*admission.Controller
-	arrivals *arrivals
-	lists    listCache
+	uploads *uploads
+	lists   listCache
 }
 
 // NewSharedLimits returns the limits that a Controller enforces.
 func NewSharedLimits(c *admission.Controller) *SharedLimits {
-	return &SharedLimits{Controller: c, arrivals: newArrivals()}
+	return &SharedLimits{Controller: c, uploads: newArrivals()}
 }
 
 // FlowWindow limits the outstanding requests of one connection, in two ways. Per-connection credits are returned only

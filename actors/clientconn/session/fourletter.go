@@ -31,14 +31,14 @@ func (s *Session) describe(c actor.Context, lists bool) {
 
 func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
 	answer := s.o.FourLetterWords.Answer(s.word.FourLetterWord, s.word.Arg, d)
-	s.o.FourLetterWords.AuditWord(s.word.FourLetterWord, s.o.RemoteIP)
+	s.o.FourLetterWords.AuditCommand(s.word.FourLetterWord, s.o.RemoteIP)
 	s.sent(1)
 	s.write(c, answer)
-	s.finish(c, s.answered())
+	s.finish(c, s.wordCloseReason())
 }
 
-// answered returns the reason to log when the connection closes after a four-letter word.
-func (s *Session) answered() error {
+// wordCloseReason returns the reason to log when the connection closes after a four-letter word.
+func (s *Session) wordCloseReason() error {
 	switch is, allowed := s.o.FourLetterWords.Lookup(s.word.FourLetterWord); {
 	case !is:
 		return disconnects.NewError(unknownWord, "word", s.word.FourLetterWord)

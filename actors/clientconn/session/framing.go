@@ -27,7 +27,7 @@ func (r *reader) hasFrame() (bool, error) {
 	if r.filled < wordSize {
 		return false, nil
 	}
-	switch n := r.announced(); {
+	switch n := r.declaredLength(); {
 	case n < 0:
 		return false, disconnects.NewError(badRequest, "length", n)
 	case n > r.maxFrame:
@@ -37,8 +37,8 @@ func (r *reader) hasFrame() (bool, error) {
 	}
 }
 
-// announced returns the length that the first frame in the buffer declares.
-func (r *reader) announced() int { return int(int32(binary.BigEndian.Uint32(r.buf))) }
+// declaredLength returns the length that the first frame in the buffer declares.
+func (r *reader) declaredLength() int { return int(int32(binary.BigEndian.Uint32(r.buf))) }
 
 // frameTooLong returns the disconnect reason for a frame over jute.maxbuffer, with its operation and path if those have
 // arrived.
@@ -51,7 +51,7 @@ func (r *reader) frameTooLong(length int) error {
 		return disconnects.NewError(tooLong, fields...)
 	}
 	fields = append(fields, "operation", op.String())
-	if path := wire.PathAtStart(op, d.Rest()); path != "" {
+	if path := wire.PathFromTruncatedBody(op, d.Rest()); path != "" {
 		fields = append(fields, "path", truncate(path))
 	}
 	return disconnects.NewError(tooLong, fields...)
@@ -119,7 +119,7 @@ func (r *reader) decode(frame []byte) (connection.Frame, error) {
 // xid reads a request's xid.
 func (r *reader) xid(d *wire.Decoder) wire.Xid {
 	if r.dialect.Xid64 {
-		return r.xidMapper.short(d.Int64())
+		return r.xidMapper.toShort(d.Int64())
 	}
 	return wire.Xid(d.Int32())
 }

@@ -10,31 +10,31 @@ import (
 	"troupe/wire"
 )
 
-// maxHello is the largest size of a connect request. Clients send 45 bytes.
-const maxHello = 1 << 10
+// maxConnectRequestBytes is the largest size of a connect request. Clients send 45 bytes.
+const maxConnectRequestBytes = 1 << 10
 
 // handshake reads a four-letter word or the connect request.
 func (r *reader) handshake() error {
-	if err := r.conn.SetReadDeadline(time.Now().Add(r.hello)); err != nil {
+	if err := r.conn.SetReadDeadline(time.Now().Add(r.connectTimeout)); err != nil {
 		return err
 	}
 	if err := r.need(wordSize); err != nil {
-		return r.beforeHello(err)
+		return r.connectReadError(err)
 	}
 	if word := string(r.buf[:wordSize]); isWord(word) {
 		return r.word(word)
 	}
-	n := r.announced()
-	if n < 0 || n > maxHello {
+	n := r.declaredLength()
+	if n < 0 || n > maxConnectRequestBytes {
 		return notZooKeeper(r.buf[:wordSize])
 	}
 	if err := r.need(wordSize + n); err != nil {
-		return r.beforeHello(err)
+		return r.connectReadError(err)
 	}
-	if more := wire.ConnectExcess(r.buf[wordSize : wordSize+n]); more > 0 {
+	if more := wire.ConnectBytesBeyondLength(r.buf[wordSize : wordSize+n]); more > 0 {
 		n += more
 		if err := r.need(wordSize + n); err != nil {
-			return r.beforeHello(err)
+			return r.connectReadError(err)
 		}
 	}
 	hello := append([]byte(nil), r.buf[wordSize:wordSize+n]...)
@@ -54,10 +54,10 @@ func (r *reader) handshake() error {
 	return r.conn.SetReadDeadline(time.Time{})
 }
 
-// beforeHello returns the disconnect reason for a failure to read the connect request.
-func (r *reader) beforeHello(err error) error {
+// connectReadError returns the disconnect reason for a failure to read the connect request.
+func (r *reader) connectReadError(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return disconnects.NewError(noHello, "waited", r.hello.String(), "received", r.filled)
+		return disconnects.NewError(noHello, "waited", r.connectTimeout.String(), "received", r.filled)
 	}
 	return err
 }

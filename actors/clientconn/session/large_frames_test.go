@@ -19,7 +19,7 @@ func listen(t *testing.T, all *SharedLimits) (client io.Writer, told chan any, w
 	t.Helper()
 	server, conn := pair(t)
 	told, w = make(chan any, 1000), testWindow(100, all)
-	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrame: 1 << 20, ConnectTimeout: time.Minute}}, w, func(m any) { told <- m })
+	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute}}, w, func(m any) { told <- m })
 	w.SetHooks(admission.Hooks{OnWaiting: r.onWait})
 	go r.run()
 	t.Cleanup(func() { w.Close(); server.Close() })
@@ -48,7 +48,7 @@ func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 	first, firstTold, w := listen(t, all)
 	frame := setDataFrame(300_000)
 	write(t, first, append(hello(), frame...))
-	if _, ok := wait.For(t, firstTold).(*ConnectFrame); !ok {
+	if _, ok := wait.Receive(t, firstTold).(*ConnectFrame); !ok {
 		t.Fatal("the reader's first message is not a ConnectFrame")
 	}
 	m := frames(t, firstTold)
@@ -57,16 +57,16 @@ func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 	}
 	second, secondTold, w2 := listen(t, all)
 	write(t, second, bytes.Join([][]byte{hello(), setDataFrame(1000), frame}, nil))
-	wait.For(t, secondTold)
+	wait.Receive(t, secondTold)
 	if m := frames(t, secondTold); m.LargeBytes != 0 {
 		t.Fatalf("got %+v, want the small request first", m)
 	}
 	for range 3 {
-		if m, ok := wait.For(t, secondTold).(*ClientAlive); !ok {
+		if m, ok := wait.Receive(t, secondTold).(*ClientAlive); !ok {
 			t.Fatalf("got %T while the large frame waits, want ClientAlive", m)
 		}
 	}
-	w.ChargeAndRelease(0, m.Grants[:]...)
+	w.ChargeBytesAndRelease(0, m.Grants[:]...)
 	if m := frames(t, secondTold); m.LargeBytes != len(frame) {
 		t.Fatalf("%d bytes count as large, want %d", m.LargeBytes, len(frame))
 	}
@@ -84,7 +84,7 @@ func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 func frames(t *testing.T, told chan any) *Frames {
 	t.Helper()
 	for {
-		switch m := wait.For(t, told).(type) {
+		switch m := wait.Receive(t, told).(type) {
 		case *Frames:
 			return m
 		case *ClientAlive:
@@ -101,13 +101,13 @@ func TestReader_ReportsClientAliveWhileQueued(t *testing.T) {
 	other.Acquire(admission.LaneWrites, 1, nil)
 	client, told, _ := listen(t, all)
 	write(t, client, append(hello(), setDataFrame(0)...))
-	wait.For(t, told)
-	if m, ok := wait.For(t, told).(*ClientAlive); !ok {
+	wait.Receive(t, told)
+	if m, ok := wait.Receive(t, told).(*ClientAlive); !ok {
 		t.Fatalf("got %T, want ClientAlive", m)
 	}
 	other.Close()
 	for {
-		if _, ok := wait.For(t, told).(*Frames); ok {
+		if _, ok := wait.Receive(t, told).(*Frames); ok {
 			return
 		}
 	}
@@ -127,7 +127,7 @@ func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 	default:
 	}
 	w.ReleaseCredits(10)
-	if !wait.For(t, got) {
+	if !wait.Receive(t, got) {
 		t.Error("acquiring credits failed; want it to succeed")
 	}
 }
@@ -144,7 +144,7 @@ func TestReader_MultiCountsEachOperationForFlowControl(t *testing.T) {
 	var e wire.Encoder
 	e.RequestFrame(1, m)
 	write(t, client, append(hello(), e.Bytes()...))
-	wait.For(t, told)
+	wait.Receive(t, told)
 	if f := frames(t, told); len(f.Frames) != 1 || f.ExtraOps != 149 {
 		t.Fatalf("got %+v; want one frame and 149 extra credits", f)
 	}
@@ -187,10 +187,10 @@ func TestReader_ThrottledLargeFrameHoldsNoSharedMemory(t *testing.T) {
 	all := testShared(1000, 1<<20, 1<<25)
 	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1}})
 	client, told, w := listen(t, all)
-	w.ChargeAndRelease(1 << 30) // exceeds the rate limit for days
+	w.ChargeBytesAndRelease(1 << 30) // exceeds the rate limit for days
 	write(t, client, append(hello(), setDataFrame(70_000)...))
 	wait.Until(t, "the frame waits for the rate limit", func() bool {
-		m, ok := wait.For(t, told).(*ClientAlive)
+		m, ok := wait.Receive(t, told).(*ClientAlive)
 		return ok && !m.WaitingSince.IsZero()
 	})
 	if held := all.LaneUsage(admission.LaneLargeRequests) + all.LaneUsage(admission.LaneFastUploads) + all.LaneUsage(admission.LaneSlowUploads); held != 0 {

@@ -85,7 +85,7 @@ func (lc *listCache) add(key chunkKey, chunk listChunk) {
 func (s *Session) isShared(r *wire.Reply) (is bool) {
 	switch b := r.Body.(type) {
 	case *wire.DataReply:
-		is = len(b.Data) >= sharedFrom
+		is = len(b.Data) >= minSharedBytes
 	case *wire.NamesReply:
 		is = len(b.Names) >= minSharedNames
 	case *wire.NamesStatReply:

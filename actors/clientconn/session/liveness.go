@@ -16,11 +16,11 @@ const blockedBytes = 32 << 10
 
 // liveness tracks whether a client is still sending data while its requests wait for admission control.
 type liveness struct {
-	received  int64     // bytes read from the connection
-	seen      int64     // total bytes that had been read or were readable at the last check
-	heard     time.Time // when new bytes last arrived
-	throttled time.Time // when the client began to be rate-limited continuously; zero if its last batch was not
-	silent    bool      // the client has gone silent, and its backlog is admitted without throttling
+	received     int64     // bytes read from the connection
+	seen         int64     // total bytes that had been read or were readable at the last check
+	lastReceived time.Time // when new bytes last arrived
+	throttled    time.Time // when the client began to be rate-limited continuously; zero if its last batch was not
+	silent       bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
 // onWait is called periodically while requests wait for admission control (admission.Hooks.OnWaiting). It keeps the
@@ -29,7 +29,7 @@ func (r *reader) onWait(now time.Time, rateLimited bool) (waive bool) {
 	if rateLimited && r.throttled.IsZero() {
 		r.throttled = now
 	}
-	due := now.Sub(r.aliveSentAt) >= aliveEvery
+	due := now.Sub(r.aliveSentAt) >= aliveInterval
 	if rateLimited && (due || r.silent) {
 		r.silent = r.isSilent(now)
 	}
@@ -46,8 +46,8 @@ func (r *reader) onWait(now time.Time, rateLimited bool) (waive bool) {
 func (r *reader) isSilent(now time.Time) bool {
 	unread, ok := unreadBytes(r.raw)
 	if arrived := r.received + unread; !ok || arrived != r.seen || unread >= blockedBytes {
-		r.seen, r.heard = arrived, now
+		r.seen, r.lastReceived = arrived, now
 	}
 	timeout := time.Duration(r.stats.Timeout.Load()) * time.Millisecond
-	return timeout > 0 && now.Sub(r.heard) > timeout*2/3
+	return timeout > 0 && now.Sub(r.lastReceived) > timeout*2/3
 }

@@ -69,11 +69,11 @@ type (
 
 // Messages that the session actor sends to itself.
 type (
-	// waited is the timer message that ends the wait for a new leader (connection.WaitForLeader).
-	waited struct{ number int }
-	// delayed is the timer message that ends the delay of the reply to a failed authentication
+	// leaderWaitElapsed is the timer message that ends the wait for a new leader (connection.WaitForLeader).
+	leaderWaitElapsed struct{ number int }
+	// authDelayElapsed is the timer message that ends the delay of the reply to a failed authentication
 	// (connection.DelayAuthReply).
-	delayed struct{}
+	authDelayElapsed struct{}
 	// writeTurn is the fair scheduler's permission for the actor to write queued replies to the socket.
 	writeTurn struct{ grant admission.Grant }
 )

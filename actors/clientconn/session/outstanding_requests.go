@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// group tracks a batch of requests that were read from the socket together, until all are answered.
-type group struct {
+// requestBatch tracks a batch of requests that were read from the socket together, until all are answered.
+type requestBatch struct {
 	n       int          // number of requests without a reply
 	updates int          // number of writes without a reply
 	first   wire.Request // the first request; nil if it is large
@@ -29,7 +29,7 @@ const frameBytes = 12
 // count adds received requests to the metrics and to the list of outstanding requests.
 func (s *Session) count(m *Frames) {
 	n := len(m.Frames)
-	m.Frames[0].IsLarge = m.LargeBytes > 0 && !s.skipsDryRun // a large request is always alone in its message
+	m.Frames[0].NeedsDryRun = m.LargeBytes > 0 && !s.skipsDryRun // a large request is always alone in its message
 	updates, bytes := 0, 0
 	for i := range m.Frames {
 		bytes += len(m.Frames[i].Body) + frameBytes
@@ -38,7 +38,7 @@ func (s *Session) count(m *Frames) {
 		}
 	}
 	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
-	g := group{n: n, updates: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, at: m.ReceivedAt, extra: m.ExtraOps, grants: m.Grants, sample: m.sample}
+	g := requestBatch{n: n, updates: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, at: m.ReceivedAt, extra: m.ExtraOps, grants: m.Grants, sample: m.sample}
 	if m.LargeBytes > 0 {
 		g.first = nil // do not retain a large request until its reply
 	}
@@ -57,11 +57,11 @@ func (s *Session) count(m *Frames) {
 }
 
 // split returns one group per request, so that each request can be exported as its own trace span.
-func (g group) split(all []connection.Frame) []group {
-	each := make([]group, len(all))
+func (g requestBatch) split(all []connection.Frame) []requestBatch {
+	each := make([]requestBatch, len(all))
 	for i := range all {
 		f := &all[i]
-		each[i] = group{n: 1, first: f.Request, op: f.Op, at: g.at, trace: f.Trace}
+		each[i] = requestBatch{n: 1, first: f.Request, op: f.Op, at: g.at, trace: f.Trace}
 		if f.Op.IsWrite() {
 			each[i].updates = 1
 		}
@@ -121,8 +121,8 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 		if slow {
 			s.logSlow(now, g, last.Zxid)
 		}
-		if g.trace != nil && s.o.Metrics.TraceSampler.SampleInClientTrace(now, g.trace) || g.trace == nil && s.o.Metrics.TraceSampler.Sample(now, slow) {
-			s.o.Metrics.TraceSampler.Export(s.finished(now, g, last.Zxid))
+		if g.trace != nil && s.o.Metrics.TraceSampler.ShouldExportClientTrace(now, g.trace) || g.trace == nil && s.o.Metrics.TraceSampler.ShouldExport(now, slow) {
+			s.o.Metrics.TraceSampler.Export(s.traceOf(now, g, last.Zxid))
 		}
 		n, g.n, g.updates = n-k, g.n-k, g.updates-updates
 		if g.n == 0 {
@@ -177,7 +177,7 @@ func (s *Session) drop(n int) {
 		k := min(n, g.n)
 		n, g.n, g.updates = n-k, g.n-k, min(g.updates, g.n-k)
 		if g.n == 0 {
-			s.window.ChargeAndRelease(0, g.grants[:]...)
+			s.window.ChargeBytesAndRelease(0, g.grants[:]...)
 			s.outstanding = s.outstanding[:len(s.outstanding)-1]
 		}
 	}

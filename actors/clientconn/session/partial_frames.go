@@ -12,7 +12,7 @@ import (
 // for each other. While a pool has capacity, its clients may send at any rate. Once others wait, a request below the
 // pool's minimum rate is moved from the quick pool to the slow pool, or disconnected from the slow pool.
 const (
-	minQuickRate = 64 << 10        // minimum rate of the quick pool, in bytes per second
+	minFastRate  = 64 << 10        // minimum rate of the quick pool, in bytes per second
 	minSlowRate  = 16 << 10        // minimum rate of the slow pool, in bytes per second
 	stallTimeout = 3 * time.Second // how long a client may send nothing
 )
@@ -20,98 +20,98 @@ const (
 // sample is how many bytes of a large request are read to measure its transfer rate, before memory is reserved for it.
 const sample = 16 << 10
 
-// arrivals tracks the large requests that are partially received.
-type arrivals struct {
-	mu          sync.Mutex
-	quick, slow pool
+// uploads tracks the large requests that are partially received.
+type uploads struct {
+	mu         sync.Mutex
+	fast, slow pool
 }
 
 // pool is a memory budget for partly received large requests, with the minimum transfer rate that they must keep.
 type pool struct {
-	lane admission.Lane
-	pace int // minimum rate, in bytes per second
-	all  map[*arrival]bool
+	lane    admission.Lane
+	minRate int // minimum rate, in bytes per second
+	all     map[*upload]bool
 }
 
-// arrival is a partially received large request.
-type arrival struct {
-	in    *pool
-	conn  *admission.Conn
-	grant admission.Grant // the memory reserved for the request in its pool
-	size  int
-	got   int       // bytes that have arrived
-	heard time.Time // when the last bytes arrived
-	due   time.Time // when the request is overdue unless more bytes arrive
-	cut   func()    // disconnects the client
+// upload is a partially received large request.
+type upload struct {
+	in           *pool
+	conn         *admission.Conn
+	grant        admission.Grant // the memory reserved for the request in its pool
+	size         int
+	got          int       // bytes that have arrived
+	lastReceived time.Time // when the last bytes arrived
+	due          time.Time // when the request is overdue unless more bytes arrive
+	disconnect   func()    // disconnects the client
 }
 
-func newArrivals() *arrivals {
-	return &arrivals{quick: pool{admission.LaneFastUploads, minQuickRate, make(map[*arrival]bool)},
-		slow: pool{admission.LaneSlowUploads, minSlowRate, make(map[*arrival]bool)}}
+func newArrivals() *uploads {
+	return &uploads{fast: pool{admission.LaneFastUploads, minFastRate, make(map[*upload]bool)},
+		slow: pool{admission.LaneSlowUploads, minSlowRate, make(map[*upload]bool)}}
 }
 
 // poolFor chooses the quick or the slow pool for a large request, by how long its first 16 KiB took to arrive.
-func (s *arrivals) poolFor(took time.Duration) *pool {
-	if took > sample*time.Second/minQuickRate {
+func (s *uploads) poolFor(took time.Duration) *pool {
+	if took > sample*time.Second/minFastRate {
 		return &s.slow
 	}
-	return &s.quick
+	return &s.fast
 }
 
 // begin starts tracking a partly received request, after its memory has been reserved in pool p.
-func (s *arrivals) begin(p *pool, a *arrival, now time.Time) *arrival {
+func (s *uploads) begin(p *pool, a *upload, now time.Time) *upload {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a.in, a.heard, a.due = p, now, now.Add(stallTimeout)
+	a.in, a.lastReceived, a.due = p, now, now.Add(stallTimeout)
 	p.all[a] = true
 	return a
 }
 
 // progress records the total number of bytes received of a request, and extends its deadline according to its pool's
 // minimum rate.
-func (s *arrivals) progress(a *arrival, got int, now time.Time) {
+func (s *uploads) progress(a *upload, got int, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a.due.Before(now) {
 		a.due = now
 	}
-	a.due = a.due.Add(time.Duration(got-a.got) * time.Second / time.Duration(a.in.pace))
+	a.due = a.due.Add(time.Duration(got-a.got) * time.Second / time.Duration(a.in.minRate))
 	if latest := now.Add(stallTimeout); a.due.After(latest) {
 		a.due = latest
 	}
-	a.got, a.heard = got, now
+	a.got, a.lastReceived = got, now
 }
 
 // end stops tracking a partly received request, so that relieve no longer moves or disconnects it. The caller releases
 // the request's memory.
-func (s *arrivals) end(a *arrival) {
+func (s *uploads) end(a *upload) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(a.in.all, a)
 }
 
-// relieve frees memory in a pool for a waiting request. It takes the upload that is furthest behind the pool's minimum
+// reclaimMemory frees memory in a pool for a waiting request. It takes the upload that is furthest behind the pool's minimum
 // rate, if any, and moves it to the slow pool or disconnects its client.
-func (s *arrivals) relieve(p *pool, now time.Time) {
+func (s *uploads) reclaimMemory(p *pool, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := p.mostOverdue(now)
 	switch {
 	case last == nil:
-	case p == &s.quick && s.demote(last, now):
-	case p == &s.slow || now.Sub(last.heard) > stallTimeout:
+	case p == &s.fast && s.demote(last, now):
+	case p == &s.slow || now.Sub(last.lastReceived) > stallTimeout:
 		delete(p.all, last)
-		last.cut()
+		last.disconnect()
 	default: // the slow pool is full: make room there, so that the request can be moved later
 		if slowest := s.slow.mostOverdue(now); slowest != nil {
 			delete(s.slow.all, slowest)
-			slowest.cut()
+			slowest.disconnect()
 		}
 	}
 }
 
 // demote moves a request to the slow pool, and reports whether there was room.
-func (s *arrivals) demote(a *arrival, now time.Time) bool {
+func (s *uploads) demote(a *upload, now time.Time) bool {
 	grant, ok := a.conn.TryAcquire(s.slow.lane, a.size)
 	if ok {
 		delete(a.in.all, a)
@@ -123,7 +123,7 @@ func (s *arrivals) demote(a *arrival, now time.Time) bool {
 }
 
 // mostOverdue returns the request that has been overdue for the longest time, nil if none is.
-func (p *pool) mostOverdue(now time.Time) (last *arrival) {
+func (p *pool) mostOverdue(now time.Time) (last *upload) {
 	for a := range p.all {
 		if a.due.Before(now) && (last == nil || a.due.Before(last.due)) {
 			last = a

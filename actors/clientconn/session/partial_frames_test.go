@@ -14,8 +14,8 @@ import (
 func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	now, cut := time.Now(), ""
 	s := newArrivals()
-	enter := func(name string) *arrival {
-		return s.begin(&s.slow, &arrival{size: 1 << 20, cut: func() { cut += name }}, now)
+	enter := func(name string) *upload {
+		return s.begin(&s.slow, &upload{size: 1 << 20, disconnect: func() { cut += name }}, now)
 	}
 	slow, trickle := enter("slow "), enter("trickle ")
 	enter("silent ")
@@ -27,19 +27,19 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 		s.progress(trickle, second, now)
 		now = now.Add(time.Millisecond)
 		if second < 3 {
-			if s.relieve(&s.slow, now); cut != "" {
+			if s.reclaimMemory(&s.slow, now); cut != "" {
 				t.Fatalf("%sdisconnected after %d seconds, want no disconnection before 3", cut, second)
 			}
 		}
 	}
 	for range 3 {
-		s.relieve(&s.slow, now)
+		s.reclaimMemory(&s.slow, now)
 	}
 	if cut != "silent trickle " {
 		t.Errorf("disconnected uploads = %q, want silent, then trickle", cut)
 	}
 	s.end(slow)
-	if s.relieve(&s.slow, now.Add(time.Hour)); cut != "silent trickle " {
+	if s.reclaimMemory(&s.slow, now.Add(time.Hour)); cut != "silent trickle " {
 		t.Errorf("disconnected uploads = %q, want the completed upload to be kept", cut)
 	}
 }
@@ -49,36 +49,36 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	now, cut := time.Now(), ""
 	all := testShared(1, 1, 4000) // a quarter of the 4000 bytes is for fast uploads
-	s, w := all.arrivals, testWindow(1, all)
-	if s.poolFor(time.Millisecond) != &s.quick || s.poolFor(sample*time.Second/20_000) != &s.slow {
+	s, w := all.uploads, testWindow(1, all)
+	if s.poolFor(time.Millisecond) != &s.fast || s.poolFor(sample*time.Second/20_000) != &s.slow {
 		t.Error("poolFor: want the quick pool for a sample that took 1 ms, and the slow pool at 20 KB/s")
 	}
-	enter := func(name string, p *pool, size int) *arrival {
+	enter := func(name string, p *pool, size int) *upload {
 		grant, ok := w.TryAcquire(p.lane, size)
 		if !ok {
 			t.Fatalf("the pool has no capacity for upload %s", name)
 		}
-		return s.begin(p, &arrival{conn: w.Conn, grant: grant, size: size, cut: func() { cut += name }}, now)
+		return s.begin(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: func() { cut += name }}, now)
 	}
-	first := enter("first ", &s.quick, 2000)
+	first := enter("first ", &s.fast, 2000)
 	now = now.Add(stallTimeout + time.Second)
 	s.progress(first, 1, now)
 	now = now.Add(time.Second)
-	if s.relieve(&s.quick, now); cut != "" || first.in != &s.slow || all.LaneUsage(s.quick.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
-		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.LaneUsage(s.quick.lane), all.LaneUsage(s.slow.lane))
+	if s.reclaimMemory(&s.fast, now); cut != "" || first.in != &s.slow || all.LaneUsage(s.fast.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
+		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.LaneUsage(s.fast.lane), all.LaneUsage(s.slow.lane))
 	}
 	enter("last ", &s.slow, 2000) // now the slow pool is full
-	second := enter("second ", &s.quick, 2000)
+	second := enter("second ", &s.fast, 2000)
 	now = now.Add(stallTimeout - time.Second)
 	s.progress(first, 1_000_000, now)
 	s.progress(second, 1, now)
 	now = now.Add(2 * time.Second)
-	if s.relieve(&s.quick, now); cut != "last " {
+	if s.reclaimMemory(&s.fast, now); cut != "last " {
 		t.Errorf("disconnected uploads = %q, want only the last, to make room in the slow pool", cut)
 	}
 	now = now.Add(stallTimeout)
 	s.progress(first, 2_000_000, now)
-	if s.relieve(&s.quick, now); cut != "last second " {
+	if s.reclaimMemory(&s.fast, now); cut != "last second " {
 		t.Errorf("disconnected uploads = %q, want the last and the stalled second one", cut)
 	}
 }
@@ -90,27 +90,27 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	frame := setDataFrame(100_000)
 	first, firstTold, _ := listen(t, all)
 	write(t, first, append(hello(), frame[:70_000]...))
-	wait.For(t, firstTold)
+	wait.Receive(t, firstTold)
 	wait.Until(t, "the frame has reserved its memory", func() bool {
-		all.arrivals.mu.Lock()
-		defer all.arrivals.mu.Unlock()
-		return len(all.arrivals.quick.all) > 0
+		all.uploads.mu.Lock()
+		defer all.uploads.mu.Unlock()
+		return len(all.uploads.fast.all) > 0
 	})
-	testWindow(1, all).Acquire(all.arrivals.slow.lane, 40_000, nil)
-	all.arrivals.mu.Lock()
-	for a := range all.arrivals.quick.all {
-		a.due, a.heard = a.due.Add(-3*stallTimeout), a.heard.Add(-3*stallTimeout)
+	testWindow(1, all).Acquire(all.uploads.slow.lane, 40_000, nil)
+	all.uploads.mu.Lock()
+	for a := range all.uploads.fast.all {
+		a.due, a.lastReceived = a.due.Add(-3*stallTimeout), a.lastReceived.Add(-3*stallTimeout)
 	}
-	all.arrivals.mu.Unlock()
+	all.uploads.mu.Unlock()
 
 	second, secondTold, _ := listen(t, all)
 	write(t, second, append(hello(), frame...))
-	wait.For(t, secondTold)
+	wait.Receive(t, secondTold)
 	if m := frames(t, secondTold); m.LargeBytes != len(frame) {
 		t.Errorf("LargeBytes = %d, want %d", m.LargeBytes, len(frame))
 	}
 	for {
-		if b, ok := wait.For(t, firstTold).(*ReadFailed); ok {
+		if b, ok := wait.Receive(t, firstTold).(*ReadFailed); ok {
 			var cut *disconnects.Error
 			if !errors.As(b.Err, &cut) || cut.Reason != tooSlow {
 				t.Errorf("read error = %v, want the disconnect reason tooSlow", b.Err)
@@ -118,5 +118,5 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 			break
 		}
 	}
-	wait.Until(t, "the frame's memory is released", func() bool { return all.LaneUsage(all.arrivals.quick.lane) == 0 })
+	wait.Until(t, "the frame's memory is released", func() bool { return all.LaneUsage(all.uploads.fast.lane) == 0 })
 }

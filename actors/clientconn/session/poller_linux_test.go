@@ -21,8 +21,8 @@ type testConn struct {
 	told           chan any // the reader's messages to the actor
 }
 
-// unreadLine returns a testConn whose reader has not been started.
-func unreadLine(t *testing.T) *testConn {
+// unstartedConn returns a testConn whose reader has not been started.
+func unstartedConn(t *testing.T) *testConn {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -53,7 +53,7 @@ func (p *testConn) accept(t *testing.T, listener net.Listener) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.server.Close() })
-	p.r = newReader(&Options{Conn: p.server, Settings: &Settings{MaxFrame: 1 << 20, ConnectTimeout: time.Minute}},
+	p.r = newReader(&Options{Conn: p.server, Settings: &Settings{MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute}},
 		testWindow(100, testShared(100, 1<<20, 1<<25)), func(m any) { p.told <- m })
 }
 
@@ -64,10 +64,10 @@ func (p *testConn) send(t *testing.T, b []byte) {
 	}
 }
 
-// idleLine returns a testConn that has sent its connect request and is parked in the poller.
-func idleLine(t *testing.T) *testConn {
+// idleConn returns a testConn that has sent its connect request and is parked in the poller.
+func idleConn(t *testing.T) *testConn {
 	t.Helper()
-	p := unreadLine(t)
+	p := unstartedConn(t)
 	p.hello(t)
 	return p
 }
@@ -100,7 +100,7 @@ func polled(r *reader) bool {
 
 // TestReader_HoldsNoBufferWhileWaitingForData: the reader has no buffer while it waits for the next request.
 func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
-	p := unreadLine(t)
+	p := unstartedConn(t)
 	waits := make(chan int, 10) // the size of the buffer each time that the reader's goroutine begins to wait
 	attempt := p.r.try
 	p.r.try = func(fd uintptr) bool {
@@ -160,7 +160,7 @@ func TestPoller_IdleClientsHaveNoGoroutine(t *testing.T) {
 	before := runtime.NumGoroutine()
 	var all []*testConn
 	for range count {
-		all = append(all, idleLine(t))
+		all = append(all, idleConn(t))
 	}
 	wait.Until(t, "the goroutines end", func() bool { return runtime.NumGoroutine() < before+count/10 })
 	_, stream := requests(rand.New(rand.NewSource(1)), 3)
@@ -188,7 +188,7 @@ func TestPoller_IdleClientsHaveNoGoroutine(t *testing.T) {
 func TestPoller_DoesNotMissDataWhileParkingAReader(t *testing.T) {
 	_, stream := requests(rand.New(rand.NewSource(1)), 1)
 	for range 100 {
-		p := unreadLine(t)
+		p := unstartedConn(t)
 		p.r.send = func(m any) {
 			if _, ok := m.(*ConnectFrame); ok {
 				p.send(t, stream)
@@ -213,7 +213,7 @@ func TestPoller_DoesNotMissDataWhileParkingAReader(t *testing.T) {
 // TestPoller_HandlesReusedDescriptors: when a connection ends, the poller forgets its reader, but not that of the next
 // connection with the same descriptor.
 func TestPoller_HandlesReusedDescriptors(t *testing.T) {
-	p := idleLine(t)
+	p := idleConn(t)
 	p.r.end()
 	if polled(p.r) || p.r.leaveToPoller() {
 		t.Error("the reader is still registered with the poller after it has ended")

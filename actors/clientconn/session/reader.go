@@ -20,45 +20,45 @@ const (
 	wordSize   = 4                      // size of a four-letter word, and of a frame's length
 )
 
-// aliveEvery is the minimum interval between ClientAlive messages. The reader sends them to keep the session alive
+// aliveInterval is the minimum interval between ClientAlive messages. The reader sends them to keep the session alive
 // while requests wait for admission control or arrive slowly.
-const aliveEvery = admission.WaitTick * 9 / 10
+const aliveInterval = admission.WaitCallbackInterval * 9 / 10
 
 // idleAfter is the time after which a client counts as idle if nothing has arrived from it.
 const idleAfter = time.Second
 
 // reader reads requests from a socket and sends them to the actor.
 type reader struct {
-	conn         net.Conn
-	send         func(any)
-	window       *FlowWindow
-	maxFrame     int
-	hello        time.Duration         // timeout for receiving the connect request
-	raw          syscall.RawConn       // nil if the connection has no file descriptor
-	secure       *tlsserver.Conn       // the connection, if it has TLS
-	try          func(fd uintptr) bool // the method value r.attempt, cached to save an allocation per read
-	hold         *buffer               // the pooled read buffer; nil while no data is buffered
-	buf          []byte                // the bytes of the read buffer; buf[:filled] is read but not yet decoded
-	filled       int
-	size         int       // size of the next buffer
-	arrival      *arrival  // the large frame at the beginning of the buffer; nil: there is none
-	failed       error     // the error of the last read attempt
-	last         time.Time // when the last requests arrived
-	aliveSentAt  time.Time // when the actor was last told that the client is alive
-	begins       time.Time // when the first bytes of an incomplete frame arrived
-	idle         bool      // the client was idle before the last requests
-	dialect      wire.Dialect
-	tracer       *tracer // nil unless the client sends trace contexts
-	xidMapper    xidMapper
-	stats        *metrics.Connection
-	linearizable bool // linearizable reads are enabled, so reads wait for the leader
+	conn           net.Conn
+	send           func(any)
+	window         *FlowWindow
+	maxFrame       int
+	connectTimeout time.Duration         // timeout for receiving the connect request
+	raw            syscall.RawConn       // nil if the connection has no file descriptor
+	secure         *tlsserver.Conn       // the connection, if it has TLS
+	try            func(fd uintptr) bool // the method value r.attempt, cached to save an allocation per read
+	hold           *buffer               // the pooled read buffer; nil while no data is buffered
+	buf            []byte                // the bytes of the read buffer; buf[:filled] is read but not yet decoded
+	filled         int
+	size           int       // size of the next buffer
+	upload         *upload   // the large frame at the beginning of the buffer; nil: there is none
+	failed         error     // the error of the last read attempt
+	last           time.Time // when the last requests arrived
+	aliveSentAt    time.Time // when the actor was last told that the client is alive
+	begins         time.Time // when the first bytes of an incomplete frame arrived
+	idle           bool      // the client was idle before the last requests
+	dialect        wire.Dialect
+	tracer         *tracer // nil unless the client sends trace contexts
+	xidMapper      xidMapper
+	stats          *metrics.Connection
+	linearizable   bool // linearizable reads are enabled, so reads wait for the leader
 	liveness
 	ended bool // the connection is closed; guarded by the poller's lock
 	fd    int  // the connection's descriptor, as the poller knows it
 }
 
 func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
-	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrame, hello: o.ConnectTimeout, size: firstBuffer}
+	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrameBytes, connectTimeout: o.ConnectTimeout, size: initialBuffer}
 	r.try = r.attempt
 	r.stats, r.linearizable = o.Stats, o.LinearizableReads
 	socket := o.Conn
@@ -89,11 +89,11 @@ func (r *reader) readLoop(err error) {
 		}
 		err = r.requests()
 	}
-	if r.arrival != nil {
-		r.window.all.arrivals.end(r.arrival)
-		r.window.Release(r.arrival.grant)
+	if r.upload != nil {
+		r.window.all.uploads.end(r.upload)
+		r.window.Release(r.upload.grant)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			err = disconnects.NewError(tooSlow, "bytes", r.arrival.size, "received", r.filled)
+			err = disconnects.NewError(tooSlow, "bytes", r.upload.size, "received", r.filled)
 		}
 	}
 	r.send(&ReadFailed{err})
@@ -120,9 +120,9 @@ func (r *reader) requests() error {
 			return err
 		}
 	}
-	large := r.arrival
+	large := r.upload
 	if large != nil {
-		if err := r.arrived(); err != nil {
+		if err := r.finishUpload(); err != nil {
 			return err
 		}
 	}
@@ -153,45 +153,45 @@ func (r *reader) onPartialFrame() error {
 	if r.begins.IsZero() {
 		r.begins = now
 	}
-	if now.Sub(r.aliveSentAt) >= aliveEvery {
+	if now.Sub(r.aliveSentAt) >= aliveInterval {
 		r.aliveSentAt = now
 		r.send(&ClientAlive{At: now})
 	}
-	if r.arrival != nil {
-		r.window.all.arrivals.progress(r.arrival, r.filled, now)
+	if r.upload != nil {
+		r.window.all.uploads.progress(r.upload, r.filled, now)
 		return nil
 	}
-	if r.filled < sample || wordSize+r.announced() < largeFrame {
+	if r.filled < sample || wordSize+r.declaredLength() < largeFrame {
 		return nil
 	}
-	return r.expect(wordSize+r.announced(), now.Sub(r.begins))
+	return r.reserveUpload(wordSize+r.declaredLength(), now.Sub(r.begins))
 }
 
-// expect blocks until memory is reserved for receiving a large frame. The duration is how long the frame's first 16 KiB
+// reserveUpload blocks until memory is reserved for receiving a large frame. The duration is how long the frame's first 16 KiB
 // took to arrive, and decides whether the memory budget for fast or for slow uploads is used. expect first takes a
 // per-connection credit, so that a client that does not read its replies cannot hold shared memory.
-func (r *reader) expect(size int, took time.Duration) error {
-	w, coming := r.window, r.window.all.arrivals
+func (r *reader) reserveUpload(size int, took time.Duration) error {
+	w, coming := r.window, r.window.all.uploads
 	if !w.own.Acquire(1) || !w.Throttle(size) {
 		return net.ErrClosed
 	}
 	p := coming.poolFor(took)
-	grant, ok := w.Acquire(p.lane, size, func(now time.Time) { coming.relieve(p, now) })
+	grant, ok := w.Acquire(p.lane, size, func(now time.Time) { coming.reclaimMemory(p, now) })
 	if !ok {
 		return net.ErrClosed
 	}
 	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // interrupts the pending read; if setting the deadline fails, the read fails too
-	r.arrival = coming.begin(p, &arrival{conn: w.Conn, grant: grant, size: size, cut: cut}, time.Now())
+	r.upload = coming.begin(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: cut}, time.Now())
 	return nil
 }
 
-// arrived is called when a large frame has been received completely. It blocks until the budget for large requests in
+// finishUpload is called when a large frame has been received completely. It blocks until the budget for large requests in
 // flight (admission.LaneLargeRequests) has room, and then releases the memory that was reserved for receiving the
 // frame.
-func (r *reader) arrived() error {
-	a := r.arrival
-	r.arrival = nil
-	r.window.all.arrivals.end(a)
+func (r *reader) finishUpload() error {
+	a := r.upload
+	r.upload = nil
+	r.window.all.uploads.end(a)
 	grant, ok := r.window.Acquire(admission.LaneLargeRequests, a.size, nil)
 	r.window.Release(a.grant)
 	if a.grant = grant; !ok {

@@ -35,7 +35,7 @@ const testFrame = 1 << 19
 
 // play feeds input to a reader, and returns its messages to the actor, without keepalives.
 func play(input []byte, piece func() int) (told []any) {
-	newReader(&Options{Conn: &scriptedConn{left: input, piece: piece}, Settings: &Settings{MaxFrame: testFrame}}, testWindow(1<<40, testShared(1<<40, 1<<40, 1<<25)),
+	newReader(&Options{Conn: &scriptedConn{left: input, piece: piece}, Settings: &Settings{MaxFrameBytes: testFrame}}, testWindow(1<<40, testShared(1<<40, 1<<40, 1<<25)),
 		func(m any) {
 			if _, ok := m.(*ClientAlive); !ok { // the number of keepalives depends on timing
 				told = append(told, m)
@@ -121,8 +121,8 @@ func TestReader_BadLengthsCloseTheConnection(t *testing.T) {
 		"negative":                 {[]byte{0xff, 0xff, 0xff, 0xff, 1}, 0, 0, true},
 		"huge":                     {[]byte{0x7f, 0xff, 0xff, 0xff, 1}, 0, 0, true},
 		"over the limit":           {frame(make([]byte, testFrame+1)), 0, 0, true},
-		"a hello at its limit":     {frame(make([]byte, maxHello)), 1, 0, false},
-		"a hello over its limit":   {frame(make([]byte, maxHello+1)), 0, 0, true},
+		"a hello at its limit":     {frame(make([]byte, maxConnectRequestBytes)), 1, 0, false},
+		"a hello over its limit":   {frame(make([]byte, maxConnectRequestBytes+1)), 0, 0, true},
 		"at the limit":             {append(hello(), frame(make([]byte, testFrame))...), 1, 1, false},
 		"over it after hello":      {append(hello(), frame(make([]byte, testFrame+1))...), 1, 0, true},
 		"negative after hello":     {append(hello(), 0x80, 0, 0, 0), 1, 0, true},
@@ -180,11 +180,11 @@ func TestReader_DeclaredLengthAllocatesNoMemory(t *testing.T) {
 // TestReader_ReleasesALargeBuffer checks that the reader drops a large buffer as soon as it is empty.
 func TestReader_ReleasesALargeBuffer(t *testing.T) {
 	var e wire.Encoder
-	e.RequestFrame(1, &wire.SetData{Path: "/a", Data: make([]byte, 3*keepBuffer)})
-	r := newReader(&Options{Conn: &scriptedConn{left: e.Bytes(), piece: func() int { return 1 << 20 }}, Settings: &Settings{MaxFrame: 1 << 20}},
+	e.RequestFrame(1, &wire.SetData{Path: "/a", Data: make([]byte, 3*maxPooledBuffer)})
+	r := newReader(&Options{Conn: &scriptedConn{left: e.Bytes(), piece: func() int { return 1 << 20 }}, Settings: &Settings{MaxFrameBytes: 1 << 20}},
 		testWindow(10, testShared(10, 10, 1<<25)), func(any) {})
-	if err := r.requests(); err != nil || r.buf != nil || r.size > keepBuffer {
-		t.Errorf("error %v, kept buffer of %d bytes, next buffer size %d; want no error, no buffer and at most %d", err, len(r.buf), r.size, keepBuffer)
+	if err := r.requests(); err != nil || r.buf != nil || r.size > maxPooledBuffer {
+		t.Errorf("error %v, kept buffer of %d bytes, next buffer size %d; want no error, no buffer and at most %d", err, len(r.buf), r.size, maxPooledBuffer)
 	}
 }
 

@@ -59,15 +59,15 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		s.queue = append(s.queue, m.Replies...)
 	}
 	s.burst = max(s.burst, len(m.Replies))
-	budget := keepBuffer // bytes that may be written without waiting for the fair scheduler
+	budget := maxPooledBuffer // bytes that may be written without waiting for the fair scheduler
 	for _, g := range done {
-		budget += g.Bytes()
+		budget += g.PrepaidBytes()
 	}
 	if m.FanOut && !s.awaitsTurn {
-		if g, ok := s.window.TryEventTurn(); ok {
+		if g, ok := s.window.TryAcquireEventWrite(); ok {
 			done = append(done, g)
 		} else {
-			s.askTurn(false)
+			s.requestWriteTurn(false)
 		}
 	}
 	if s.awaitsTurn {
@@ -80,15 +80,15 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	}
 }
 
-// askTurn asks the fair scheduler for permission to write if the server is under contention, and reports whether the
+// requestWriteTurn asks the fair scheduler for permission to write if the server is under contention, and reports whether the
 // connection must wait for the writeTurn message. Writes are scheduled because large replies, and watch events for
 // thousands of connections, take CPU time that was not charged when the requests were admitted.
-func (s *Session) askTurn(bulk bool) bool {
+func (s *Session) requestWriteTurn(bulk bool) bool {
 	if s.state != open { // a closing connection writes without waiting, or its last replies would be lost
 		return false
 	}
-	if !s.awaitsTurn && s.o.SharedLimits.Contended() {
-		s.awaitsTurn = s.window.AcquireWriteTurn(bulk, func(g admission.Grant) { s.out.send(&writeTurn{g}) })
+	if !s.awaitsTurn && s.o.SharedLimits.IsContended() {
+		s.awaitsTurn = s.window.RequestSocketWrite(bulk, func(g admission.Grant) { s.out.send(&writeTurn{g}) })
 	}
 	return s.awaitsTurn
 }
@@ -97,9 +97,9 @@ func (s *Session) askTurn(bulk bool) bool {
 // alive, by reading large replies.
 func (s *Session) onTurn(c actor.Context, m *writeTurn) (alive bool) {
 	s.awaitsTurn = false
-	budget := max(m.grant.Bytes(), keepBuffer)
+	budget := max(m.grant.PrepaidBytes(), maxPooledBuffer)
 	s.send(c, budget, m.grant)
-	return budget > keepBuffer && !s.out.draining
+	return budget > maxPooledBuffer && !s.out.draining
 }
 
 // send encodes and writes queued replies and watch events while the output buffer has room. The rest is encoded later,
@@ -109,7 +109,7 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	e := encoders.Get().(*wire.Encoder)
 	e.Xid64 = s.xid64()
 	written, ok := 0, true
-	for ok && len(s.queue) > 0 && s.canWrite() && (written < budget || !s.askTurn(true)) {
+	for ok && len(s.queue) > 0 && s.canWrite() && (written < budget || !s.requestWriteTurn(true)) {
 		var n int
 		n, ok = s.writeNext(c, e)
 		written += n
@@ -120,10 +120,10 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	if len(s.queue) == 0 {
 		s.queue, s.burst = nil, 0
 	}
-	s.window.ChargeAndRelease(written, done...)
+	s.window.ChargeBytesAndRelease(written, done...)
 	s.returnCredits()
 	s.report()
-	if e.Xid64 = nil; cap(e.Bytes()) <= 2*keepBuffer {
+	if e.Xid64 = nil; cap(e.Bytes()) <= 2*maxPooledBuffer {
 		encoders.Put(e)
 	}
 }
@@ -136,19 +136,19 @@ func (s *Session) canWrite() bool {
 // writeNext makes one write from the queue, and returns its size. It returns false if that closed the connection.
 func (s *Session) writeNext(c actor.Context, e *wire.Encoder) (n int, ok bool) {
 	e.Reset()
-	for len(s.queue) > 0 && e.Len() < keepBuffer && !s.isShared(&s.queue[0]) {
+	for len(s.queue) > 0 && e.Len() < maxPooledBuffer && !s.isShared(&s.queue[0]) {
 		if s.encode(e, &s.queue[0]) {
 			s.dequeue()
 		}
 	}
-	if len(s.queue) == 0 || e.Len() >= keepBuffer || s.out.draining {
+	if len(s.queue) == 0 || e.Len() >= maxPooledBuffer || s.out.draining {
 		return e.Len(), s.write(c, e.Bytes())
 	}
 	parts := s.nextShared(e)
 	for _, p := range parts {
 		n += len(p)
 	}
-	return n, s.broken != nil || s.wrote(c, n, s.out.writeShared(parts))
+	return n, s.readErr != nil || s.wrote(c, n, s.out.writeShared(parts))
 }
 
 // encode appends a reply, or the next piece of a large one. It returns whether the reply is complete.
@@ -158,7 +158,7 @@ func (s *Session) encode(e *wire.Encoder, r *wire.Reply) (whole bool) {
 		return s.lastChunk()
 	}
 	if p, ok := r.Body.(wire.ChunkedBody); ok && r.Err == wire.OK {
-		if size := p.Size(); size > keepBuffer {
+		if size := p.Size(); size > maxPooledBuffer {
 			s.noteSize(wire.ReplyHeaderSize + size)
 			e.BeginReply(&r.ReplyHeader, size)
 			s.partial = p.EncodeChunk(e, 0)
@@ -179,16 +179,16 @@ func (s *Session) lastChunk() bool {
 
 func (s *Session) noteSize(size int) {
 	s.o.Metrics.ResponseSizes.Observe(size)
-	if size > s.o.MaxFrame && !s.conn.UsesKeeperProtocol() { // ClickHouse accepts replies of any size
+	if size > s.o.MaxFrameBytes && !s.conn.UsesKeeperProtocol() { // ClickHouse accepts replies of any size
 		s.o.Metrics.LargeReplies.Add(1)
-		s.o.Disconnects.Add(s.o.Stats.Remote, disconnects.NewError(largeReply, "session", s.conn.Session().String(), "bytes", size+wordSize,
-			"jute.maxbuffer", s.o.MaxFrame))
+		s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(largeReply, "session", s.conn.Session().String(), "bytes", size+wordSize,
+			"jute.maxbuffer", s.o.MaxFrameBytes))
 	}
 }
 
 // write sends bytes to the client. It returns false if that failed and closed the connection.
 func (s *Session) write(c actor.Context, b []byte) bool {
-	if s.broken != nil {
+	if s.readErr != nil {
 		return true // discard the output: the client has closed the connection
 	}
 	return s.wrote(c, len(b), s.out.write(b))
@@ -213,9 +213,9 @@ func (s *Session) returnCredits() {
 	}
 }
 
-// onDrained continues with the queued replies after the background writer has finished. It returns false if the
+// onSocketWritten continues with the queued replies after the background writer has finished. It returns false if the
 // connection has ended.
-func (s *Session) onDrained(c actor.Context, m *SocketWritten) bool {
+func (s *Session) onSocketWritten(c actor.Context, m *SocketWritten) bool {
 	err := s.out.drained(m.Err)
 	if err != nil {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -227,7 +227,7 @@ func (s *Session) onDrained(c actor.Context, m *SocketWritten) bool {
 	}
 	s.send(c, 0)
 	if s.state == finishing && !s.out.draining {
-		s.stop(c, s.why)
+		s.stop(c, s.closeReason)
 	}
 	return s.state < leaving
 }

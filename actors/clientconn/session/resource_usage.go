@@ -12,13 +12,13 @@ const (
 	// ephemeralOverhead is the memory that an ephemeral znode takes beyond the size of its create request: in the tree,
 	// and for its deletion when the session ends.
 	ephemeralOverhead = 350
-	// sharedFrom is the minimum size in bytes at which a reply shares znode data or a child list with the tree instead
+	// minSharedBytes is the minimum size in bytes at which a reply shares znode data or a child list with the tree instead
 	// of copying it.
-	sharedFrom = 32 << 10
+	minSharedBytes = 32 << 10
 )
 
-// holdings tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
-type holdings struct {
+// connUsage tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
+type connUsage struct {
 	tree       responder.ResourceUsage
 	counted    int // number of queued replies whose size is already included in queueBytes
 	queueBytes int
@@ -34,15 +34,15 @@ func longList(r *wire.Reply) (key any, bytes int) {
 	}
 	switch b := body.(type) {
 	case *wire.ChildrenReply, *responder.PackedList:
-		if b.Weight() > sharedFrom {
+		if b.Weight() > minSharedBytes {
 			key = b
 		}
 	case *wire.NamesStatReply:
-		if b.Weight() > sharedFrom {
+		if b.Weight() > minSharedBytes {
 			key = &b.Names[0]
 		}
 	case *wire.NamesReply:
-		if b.Weight() > sharedFrom {
+		if b.Weight() > minSharedBytes {
 			key = &b.Names[0]
 		}
 	}
@@ -53,13 +53,13 @@ func longList(r *wire.Reply) (key any, bytes int) {
 }
 
 // footprint estimates the memory that a queued reply or watch event keeps in use. Large data and long child lists count
-// only up to sharedFrom bytes, since they are shared with the tree.
+// only up to minSharedBytes bytes, since they are shared with the tree.
 func footprint(r *wire.Reply) int {
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
 		return replyOverhead + len(b.Path)
 	case *wire.DataReply, *wire.NamesReply, *wire.NamesStatReply, *wire.ChildrenReply, *responder.PackedList:
-		return replyOverhead + min(b.(wire.ChunkedBody).Weight(), sharedFrom)
+		return replyOverhead + min(b.(wire.ChunkedBody).Weight(), minSharedBytes)
 	case wire.ChunkedBody:
 		return replyOverhead + b.Weight()
 	}
@@ -71,7 +71,7 @@ func (s *Session) dequeue() {
 	if h := &s.held; h.counted > 0 {
 		h.counted, h.queueBytes, h.changed = h.counted-1, h.queueBytes-footprint(&s.queue[0]), true
 		if key, _ := longList(&s.queue[0]); key != nil {
-			s.window.ReleaseShared(key)
+			s.window.ReleaseSharedReply(key)
 		}
 	}
 	s.queue[0] = wire.Reply{}
@@ -88,7 +88,7 @@ func (s *Session) report() {
 	for ; h.counted < len(s.queue); h.counted++ {
 		h.queueBytes += footprint(&s.queue[h.counted])
 		if key, bytes := longList(&s.queue[h.counted]); key != nil {
-			s.window.HoldShared(key, int64(bytes))
+			s.window.HoldSharedReply(key, int64(bytes))
 		}
 	}
 	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed

@@ -29,11 +29,11 @@ import (
 // sends a message to the actor.
 func resuming(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
-	return resumingOf(t, testShared(100, 1<<20, 1<<25))
+	return resumingWithLimits(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumingOf starts a session actor for a reconnecting client like resuming does, under the given server-wide limits.
-func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
+// resumingWithLimits starts a session actor for a reconnecting client like resuming does, under the given server-wide limits.
+func resumingWithLimits(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	system := actor.NewActorSystem()
 	t.Cleanup(system.Shutdown)
@@ -50,8 +50,8 @@ func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked ch
 	registry := metrics.NewRegistry()
 	s := New(Options{Conn: server, ReleaseSlot: func() {}, ID: 1, RemoteIP: "127.0.0.1", Gateway: note, Tree: note, Role: note,
 		Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: all, MaxOutstanding: 10,
-			MaxFrame: 1 << 20, ConnectTimeout: time.Minute, Limits: connection.Limits{MinTimeout: time.Second, MaxTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
-			Log: zerolog.Nop(), Disconnects: disconnects.New(zerolog.Nop())}})
+			MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute, Limits: connection.Limits{MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
+			Log: zerolog.Nop(), DisconnectLog: disconnects.New(zerolog.Nop())}})
 	pid := spawn(s)
 	var e wire.Encoder
 	e.ConnectRequestFrame(&wire.ConnectRequest{Timeout: 4000, Session: 7, Password: make([]byte, wire.PasswordSize)})
@@ -67,13 +67,13 @@ func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked ch
 // resumed starts a session actor like resuming does, and also completes the client's reconnection to its session.
 func resumed(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
-	return resumedOf(t, testShared(100, 1<<20, 1<<25))
+	return resumedWithLimits(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumedOf starts a session actor whose client has reconnected to its session, under the given server-wide limits.
-func resumedOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
+// resumedWithLimits starts a session actor whose client has reconnected to its session, under the given server-wide limits.
+func resumedWithLimits(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
-	client, asked, tell = resumingOf(t, all)
+	client, asked, tell = resumingWithLimits(t, all)
 	must[*tree.Connect](t, asked)
 	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	must[*sessions.Admit](t, asked)
@@ -85,7 +85,7 @@ func resumedOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked cha
 func must[T any](t *testing.T, from chan any) T {
 	t.Helper()
 	for {
-		switch m := wait.For(t, from).(type) {
+		switch m := wait.Receive(t, from).(type) {
 		case T:
 			return m
 		case *sessions.Touch:
@@ -108,7 +108,7 @@ func TestResume_ReportsSessionExpiryThatOnlyTheLeaderKnowsYet(t *testing.T) {
 	if y := must[*responder.Revalidate](t, asked); y.Session != 7 {
 		t.Errorf("got %+v; want session 7", y)
 	}
-	tell(&responder.ConnectResult{ConnectVerdict: responder.NoSession})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound})
 	b, err := io.ReadAll(client)
 	if err != nil || len(b) < 4 {
 		t.Fatalf("got %x, %v; want a connect response", b, err)
@@ -308,7 +308,7 @@ func TestSession_FinishesPendingWriteAfterClientHangsUp(t *testing.T) {
 // requests.
 func TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies(t *testing.T) {
 	all := testShared(100, 1<<20, 1<<25)
-	client, asked, tell := resumedOf(t, all)
+	client, asked, tell := resumedWithLimits(t, all)
 	var e wire.Encoder
 	e.RequestFrame(1, &wire.GetData{Path: "/"})
 	e.RequestFrame(2, &wire.SetData{Path: "/"})
@@ -333,7 +333,7 @@ func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	registry := metrics.NewRegistry()
 	s := New(Options{Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: testShared(1, 1, 1<<25),
-		Metrics: registry, MaxFrame: 1000, Disconnects: disconnects.New(zerolog.New(&log)), Log: zerolog.New(&log)}})
+		Metrics: registry, MaxFrameBytes: 1000, DisconnectLog: disconnects.New(zerolog.New(&log)), Log: zerolog.New(&log)}})
 	for range 10 {
 		s.encode(new(wire.Encoder), &wire.Reply{Body: &wire.DataReply{Data: make([]byte, 2000)}})
 	}

@@ -36,7 +36,7 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 		s.saslServer = nil
 		return s.failedSASL(err)
 	}
-	p := connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{a.Token}}}
+	p := connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{a.Token}}}
 	if a.Done {
 		s.saslServer = nil
 		p.IDs = []wire.ID{{Scheme: "sasl", ID: a.User}}
@@ -53,10 +53,10 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 
 // failedSASL returns the delayed reply to a failed SASL authentication. It does not reveal the cause to the client.
 func (s *Session) failedSASL(why error) connection.AuthResult {
-	required := slices.Contains(s.o.Limits.RequiredSchemes, "sasl")
+	required := slices.Contains(s.o.Limits.RequiredAuthSchemes, "sasl")
 	if s.o.Auth.AllowFailedSASL && !required {
 		s.o.Metrics.AuthFailed.Add(1)
-		return connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{}}, Delay: s.delay()}
+		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}}, Delay: s.delay()}
 	}
 	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
 	if p.Delay = s.delay(); required {
@@ -79,13 +79,13 @@ type Authenticator struct {
 	SuperUsers      []string           // SASL users who bypass ACLs
 	AllowFailedSASL bool               // a client may stay connected after a failed SASL authentication
 
-	// Reloaded returns the Authenticator with the credentials of the last reload; nil if there are no reloads.
-	Reloaded func() *Authenticator
+	// Current returns the Authenticator with the credentials of the last reload; nil if there are no reloads.
+	Current func() *Authenticator
 }
 
 func (a *Authenticator) now() *Authenticator {
-	if a.Reloaded == nil {
+	if a.Current == nil {
 		return a
 	}
-	return a.Reloaded()
+	return a.Current()
 }

@@ -37,9 +37,9 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 		{name: "it may not stay if a login is required", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true}, required: "sasl", err: required, ends: true},
 	} {
 		c.auth.NewSASLServer = func() sasl.Server { return sasl.NewDigestServer(users) }
-		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(), Limits: connection.Limits{MinTimeout: time.Second}}
+		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(), Limits: connection.Limits{MinSessionTimeout: time.Second}}
 		if c.required != "" {
-			settings.RequiredSchemes = []string{c.required}
+			settings.RequiredAuthSchemes = []string{c.required}
 		}
 		s := New(Options{Settings: settings, Stats: &metrics.Connection{}})
 		client := sasl.NewDigestClient(c.user, sasl.Password(c.password))

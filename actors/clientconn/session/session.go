@@ -33,7 +33,7 @@ type Options struct {
 	Identities   []wire.ID // from the client's certificate
 	Gateway      *actor.PID
 	Tree, Role   *actor.PID // the tree actor, and the leader, follower or read-only actor; both nil while the server is not serving
-	Service      connection.ServiceLevel
+	ServiceLevel connection.ServiceLevel
 	Leader       sessions.LeaderInfo // the leader when the connection was accepted
 	Stats        *metrics.Connection
 	WritesPaused bool // the connection starts with writes paused, because a leadership transfer is in progress
@@ -44,13 +44,13 @@ type Settings struct {
 	connection.Limits
 	SharedLimits    *SharedLimits
 	MaxOutstanding  int // number of requests of one session that may be outstanding
-	MaxFrame        int // largest size of a request in bytes (jute.maxbuffer)
+	MaxFrameBytes   int // largest size of a request in bytes (jute.maxbuffer)
 	ConnectTimeout  time.Duration
 	Auth            *Authenticator
 	FourLetterWords FourLetterWords
 	Metrics         *metrics.Registry
 	Log             zerolog.Logger
-	Disconnects     *disconnects.Log // logs why clients are refused or disconnected
+	DisconnectLog   *disconnects.Log // logs why clients are refused or disconnected
 }
 
 // FourLetterWords answers four-letter words.
@@ -61,8 +61,8 @@ type FourLetterWords interface {
 	NeedsTreeStats(word string) (stats, lists bool)
 	// Lookup reports whether a four-letter word exists, and whether the whitelist allows it.
 	Lookup(word string) (is, allowed bool)
-	// AuditWord records a four-letter word and the client's IP address in the audit log.
-	AuditWord(word, ip string)
+	// AuditCommand records a four-letter word and the client's IP address in the audit log.
+	AuditCommand(word, ip string)
 }
 
 // state is the state of the socket. The protocol state is tracked separately, in connection.State.
@@ -86,22 +86,22 @@ type Session struct {
 	dialect     wire.Dialect
 	window      *FlowWindow
 	state       state
-	outstanding []group      // requests without a reply, in order
-	queue       []wire.Reply // replies and events for which the output buffer has no room yet
-	burst       int          // the most replies and events in one delivery from the tree since the queue was last empty
-	unwritten   int          // flow-control credits to return once the socket has accepted the replies
-	partial     int          // how much of the first queued reply has been encoded, if it is sent in chunks
-	submitted   bool         // the connection may have a write in flight at the leader
-	awaitsTurn  bool         // the actor waits for the fair scheduler's writeTurn
-	skipsDryRun bool         // the last large write succeeded, so the next is proposed without a pre-check
-	creates     bool         // the client has asked for a new session
-	held        holdings
+	outstanding []requestBatch // requests without a reply, in order
+	queue       []wire.Reply   // replies and events for which the output buffer has no room yet
+	burst       int            // the most replies and events in one delivery from the tree since the queue was last empty
+	unwritten   int            // flow-control credits to return once the socket has accepted the replies
+	partial     int            // how much of the first queued reply has been encoded, if it is sent in chunks
+	submitted   bool           // the connection may have a write in flight at the leader
+	awaitsTurn  bool           // the actor waits for the fair scheduler's writeTurn
+	skipsDryRun bool           // the last large write succeeded, so the next is proposed without a pre-check
+	creates     bool           // the client has asked for a new session
+	held        connUsage
 	connecting  admission.Grant // the admission grant of the connect request
 	pinged      int64           // when a ping reply was last sent out of order, in Unix milliseconds
 	word        *FourLetterWord
 	saslServer  sasl.Server // the SASL exchange in progress, or nil
-	why         error       // why the connection is closing; nil while it is open
-	broken      error       // the read error; nil while reading works
+	closeReason error       // closeReason the connection is closing; nil while it is open
+	readErr     error       // the read error; nil while reading works
 }
 
 // New returns the actor, which then owns the connection.
@@ -116,9 +116,9 @@ func New(o Options) *Session {
 	return s
 }
 
-// ReleaseAfterFailure removes a connection from admission control after its actor has panicked. Any goroutine may call
+// ReleaseAfterPanic removes a connection from admission control after its actor has panicked. Any goroutine may call
 // it.
-func (s *Session) ReleaseAfterFailure() { s.window.Close() }
+func (s *Session) ReleaseAfterPanic() { s.window.Close() }
 
 // Receive implements actor.Actor.
 func (s *Session) Receive(c actor.Context) {
@@ -158,7 +158,7 @@ func (s *Session) Receive(c actor.Context) {
 			s.answerWord(c, m)
 		}
 	case *SocketWritten:
-		if s.onDrained(c, m) {
+		if s.onSocketWritten(c, m) {
 			do = s.conn.KeepAlive(time.Now(), do) // the client is reading its replies, so it is alive
 		}
 	case *writeTurn:
@@ -166,23 +166,23 @@ func (s *Session) Receive(c actor.Context) {
 			do = s.conn.KeepAlive(time.Now(), do)
 		}
 	case *ReadFailed:
-		do = s.onBroken(m, do)
+		do = s.onReadFailed(m, do)
 	case *Close:
 		s.o.Role = nil // the leader or follower actor has stopped too, so do not wait for it
 		s.stop(c, m.Reason)
 	case *PauseWrites, *LeaderLost, *LeaderFound:
 		do = s.onLeaderChange(c, do)
 	case *responder.AnsweredCount:
-		do = s.conn.OnAnsweredCount(m.Answered, do)
+		do = s.conn.OnAnsweredRequestCount(m.Answered, do)
 	case *tree.Drained:
 		s.release() // the leader has finished all requests
 	case *responder.SessionGone:
 		do = s.conn.OnSessionRefused(do)
 	case *responder.Redirect:
-		do = s.conn.OnRedirect(do)
-	case *delayed:
+		do = s.conn.OnRedirectToOtherServer(do)
+	case *authDelayElapsed:
 		do = s.conn.AuthDelayElapsed(do)
-	case *waited:
+	case *leaderWaitElapsed:
 		do = s.conn.LeaderWaitElapsed(m.number, do)
 	case *actor.Stopping:
 		s.onStopping(c)
@@ -201,7 +201,7 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 		case *responder.Requests:
 			supervise.SendInline(c, s.o.Tree, f)
 		case *sessions.Submit, *sessions.Touch, *responder.Sync, *responder.Revalidate, *responder.DryRun:
-			s.noteOrder(f)
+			s.markOvertaking(f)
 			c.Send(s.o.Role, f)
 		case *responder.Connect:
 			c.Send(s.o.Tree, &tree.Connect{Actor: c.Self(), Connect: *f})
@@ -222,27 +222,27 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 			c.Send(s.o.Tree, &responder.CountAnswered{Conn: s.o.ID})
 		case connection.WaitForLeader:
 			self, root := c.Self(), c.ActorSystem().Root
-			time.AfterFunc(f.Timeout, func() { root.Send(self, &waited{f.TimerID}) })
+			time.AfterFunc(f.Timeout, func() { root.Send(self, &leaderWaitElapsed{f.TimerID}) })
 		case connection.DelayAuthReply:
 			s.excludeDelay(f.Duration)
 			self, root := c.Self(), c.ActorSystem().Root
-			time.AfterFunc(f.Duration, func() { root.Send(self, &delayed{}) })
+			time.AfterFunc(f.Duration, func() { root.Send(self, &authDelayElapsed{}) })
 		case connection.DroppedRequests:
 			s.drop(int(f))
 		case connection.FlushAndClose:
-			s.finish(c, s.because(f.CloseReason))
+			s.finish(c, s.closeError(f.CloseReason))
 		case connection.CloseNow:
-			s.stop(c, s.because(f.CloseReason))
+			s.stop(c, s.closeError(f.CloseReason))
 		default:
 			panic(fmt.Sprintf("a connection wants %T", f))
 		}
 	}
 }
 
-// noteOrder lets a sync, or the pre-check of a large write, skip the leader's queue of writes if this connection has no
+// markOvertaking lets a sync, or the pre-check of a large write, skip the leader's queue of writes if this connection has no
 // earlier write in flight. A request that is resent to a new leader is not modified, since the old leader may still be
 // reading it.
-func (s *Session) noteOrder(m any) {
+func (s *Session) markOvertaking(m any) {
 	if s.submitted || responder.CanOvertakeWrites(m) {
 		return
 	}
@@ -266,7 +266,7 @@ func (s *Session) onStarted(c actor.Context) {
 }
 
 func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) []connection.Effect {
-	if s.waits() && slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Op == wire.OpPing }) {
+	if s.pingWouldWait() && slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Op == wire.OpPing }) {
 		s.answerPing(c, m.ReceivedAt, s.o.Stats.LastReply.Load(), s.conn.Timeout()/4)
 	}
 	s.count(m)
@@ -295,7 +295,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 		return do
 	}
 	s.dialect, s.creates = q.Dialect, q.Session == 0
-	has := s.o.Service
+	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
 		has = connection.ServeNothing
 	}
@@ -311,7 +311,7 @@ func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 		s.o.Stats.Timeout.Store(r.Timeout)
 		s.o.Stats.LastZxid.Store(s.o.Metrics.AppliedZxid.Load())
 		s.o.Metrics.Traffic.Connects.Add(1)
-		s.observeLatency(time.Now(), s.conn.LastTouch(), 1, 1) // a connect request counts as a write
+		s.observeLatency(time.Now(), s.conn.LastSessionTouch(), 1, 1) // a connect request counts as a write
 	}
 	var e wire.Encoder
 	e.ConnectResponseFrame(r)
@@ -320,8 +320,8 @@ func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 	s.out.compress = s.dialect.Compressed
 }
 
-// waits reports whether a ping's reply would be held up by an earlier request or a leader election.
-func (s *Session) waits() bool {
+// pingWouldWait reports whether a ping's reply would be held up by an earlier request or a leader election.
+func (s *Session) pingWouldWait() bool {
 	return len(s.outstanding) > 0 || s.conn.State() != connection.Serving
 }
 
@@ -330,7 +330,7 @@ func (s *Session) waits() bool {
 // disconnect after two thirds of their session timeout without a reply.
 func (s *Session) answerPing(c actor.Context, at time.Time, last int64, interval time.Duration) {
 	now := at.UnixMilli()
-	if !s.conn.Attached() || now-last < interval.Milliseconds() || s.out.draining || len(s.queue) > 0 {
+	if !s.conn.HasSession() || now-last < interval.Milliseconds() || s.out.draining || len(s.queue) > 0 {
 		return
 	}
 	s.o.Stats.LastReply.Store(now)
@@ -349,7 +349,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 	case *LeaderLost:
 		return s.onLeaderLost(c, do)
 	case *LeaderFound:
-		s.o.Tree, s.o.Role, s.o.Service = m.Tree, m.Role, connection.ServeAll
+		s.o.Tree, s.o.Role, s.o.ServiceLevel = m.Tree, m.Role, connection.ServeAll
 		s.conn.SetLeader(m.Leader)
 		return s.conn.LeaderFound(do)
 	}

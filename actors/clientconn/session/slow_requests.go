@@ -7,16 +7,16 @@ import (
 	"troupe/wire"
 )
 
-// finished returns the trace of a batch of requests that has just been answered. For writes it includes when they were
+// traceOf returns the trace of a batch of requests that has just been answered. For writes it includes when they were
 // proposed, logged and applied on this server; only the leader knows the time of the proposal.
-func (s *Session) finished(now time.Time, g *group, z wire.Zxid) metrics.TracedRequest {
+func (s *Session) traceOf(now time.Time, g *requestBatch, z wire.Zxid) metrics.TracedRequest {
 	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
 		Client: s.o.Stats.Client().String(), BatchSize: g.n, Zxid: z, Began: g.at, Ended: now, Parent: g.trace}
 	if !r.Write {
 		return r
 	}
 	last := g.at
-	for _, stage := range []metrics.WriteStage{metrics.StageOrdered, metrics.StageLogged, metrics.Applied} {
+	for _, stage := range []metrics.WriteStage{metrics.StageOrdered, metrics.StageLogged, metrics.StageApplied} {
 		if at, ok := s.o.Metrics.WriteStages.ReachedAt(stage, z); ok && !at.Before(last) && !at.After(now) {
 			r.WriteStages = append(r.WriteStages, metrics.StageTime{WriteStage: stage, At: at})
 			last = at
@@ -26,7 +26,7 @@ func (s *Session) finished(now time.Time, g *group, z wire.Zxid) metrics.TracedR
 }
 
 // logSlow logs a slow request, with the time that each stage took.
-func (s *Session) logSlow(now time.Time, g *group, z wire.Zxid) {
+func (s *Session) logSlow(now time.Time, g *requestBatch, z wire.Zxid) {
 	if g.op == wire.OpAuth || g.op == wire.OpSasl {
 		return // failed authentications are delayed on purpose
 	}
@@ -34,7 +34,7 @@ func (s *Session) logSlow(now time.Time, g *group, z wire.Zxid) {
 	if !tell {
 		return
 	}
-	r := s.finished(now, g, z)
+	r := s.traceOf(now, g, z)
 	e := s.o.Log.Warn().Str("code", "slow_request").Str("session", r.Session).Str("client", r.Client).Str("op", r.Op).Dur("took_ms", now.Sub(r.Began))
 	if r.Path != "" {
 		e.Str("path", truncate(r.Path))

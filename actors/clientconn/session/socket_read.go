@@ -31,11 +31,11 @@ func (r *reader) read() error {
 		return r.wait()
 	case r.hold == nil:
 		r.use(take(r.size))
-	case r.filled == len(r.buf) && r.arrival != nil:
-		r.grow(r.arrival.size) // memory for the whole frame is already reserved
+	case r.filled == len(r.buf) && r.upload != nil:
+		r.grow(r.upload.size) // memory for the whole frame is already reserved
 	case r.filled == len(r.buf):
 		r.grow(2 * len(r.buf))
-	case len(r.buf) < r.size && r.arrival == nil:
+	case len(r.buf) < r.size && r.upload == nil:
 		r.grow(r.size)
 	}
 	n, err := r.conn.Read(r.buf[r.filled:])
@@ -52,11 +52,11 @@ func (r *reader) read() error {
 // does not change the size.
 func (r *reader) adapt() {
 	switch size := len(r.buf); {
-	case r.arrival != nil:
+	case r.upload != nil:
 	case r.filled == size:
-		r.size = max(r.size, min(2*size, keepBuffer))
+		r.size = max(r.size, min(2*size, maxPooledBuffer))
 	case r.filled < size/8:
-		r.size = max(size/2, firstBuffer)
+		r.size = max(size/2, initialBuffer)
 	}
 }
 
@@ -108,7 +108,7 @@ func (r *reader) grow(size int) {
 	copy(b.bytes, r.buf[:r.filled])
 	putBuffer(r.hold)
 	r.use(b)
-	r.size = min(size, keepBuffer)
+	r.size = min(size, maxPooledBuffer)
 }
 
 // consume removes the first n bytes from the buffer, and returns the buffer to its pool if that leaves it empty.

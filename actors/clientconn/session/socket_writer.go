@@ -161,7 +161,7 @@ func (o *outbox) drain(b []byte) {
 func (o *outbox) drainParts(parts ...[]byte) {
 	o.draining = true
 	if o.secure != nil {
-		o.secure.SetWriting(true)
+		o.secure.SetWriteInProgress(true)
 	}
 	go func() {
 		var err error
@@ -205,7 +205,7 @@ func (o *outbox) drained(err error) error {
 	written, next := o.writing[:0], o.next
 	o.draining, o.writing, o.shared, o.next = false, nil, 0, nil
 	if o.secure != nil {
-		o.secure.SetWriting(err != nil)
+		o.secure.SetWriteInProgress(err != nil)
 	}
 	if err == nil && len(next) > 0 {
 		if cap(written) <= 4*maxPendingOutput {

@@ -102,7 +102,7 @@ func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 		got <- b[:n]
 	}()
 	for o.draining {
-		if err := o.drained(wait.For(t, drained).Err); err != nil {
+		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -112,7 +112,7 @@ func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 	if err := o.write([]byte("end")); err != nil || o.draining {
 		t.Fatalf("got %v, %v; want a synchronous write", err, o.draining)
 	}
-	if b := wait.For(t, got); !bytes.Equal(b[:len(b)-3], want) || string(b[len(b)-3:]) != "end" {
+	if b := wait.Receive(t, got); !bytes.Equal(b[:len(b)-3], want) || string(b[len(b)-3:]) != "end" {
 		t.Error("the bytes that the client received differ from those written")
 	}
 }
@@ -137,7 +137,7 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 		t.Errorf("%d bytes are pending, want at most maxPendingOutput and one chunk", len(o.next))
 	}
 	for o.draining {
-		if err := o.drained(wait.For(t, drained).Err); err != nil {
+		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
 			if !errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Error(err)
 			}
@@ -157,9 +157,9 @@ func TestOutbox_DisconnectsNonReadingClientAfterTimeout(t *testing.T) {
 	drained := make(chan *SocketWritten, 1)
 	o := newOutbox(server, func(m any) { drained <- m.(*SocketWritten) })
 	o.timeout = time.Second
-	began, passed := time.Now(), wait.Clock(t)
+	began, passed := time.Now(), wait.Stopwatch(t)
 	o.drain(make([]byte, 64<<20))
-	if err := wait.For(t, drained).Err; !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := wait.Receive(t, drained).Err; !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error(err)
 	}
 	if took := time.Since(began); took < o.timeout || passed() > o.timeout*3/2 {
@@ -179,7 +179,7 @@ func TestOutbox_ReportsABrokenSocket(t *testing.T) {
 	client.Close()
 	for err := error(nil); err == nil; { // the first writes may still succeed
 		if o.draining {
-			err = o.drained(wait.For(t, drained).Err)
+			err = o.drained(wait.Receive(t, drained).Err)
 		} else {
 			err = o.write(make([]byte, 1<<20))
 		}
@@ -199,7 +199,7 @@ func TestOutbox_WorksWithoutAFileDescriptor(t *testing.T) {
 		}
 	}
 	for o.draining {
-		if err := o.drained(wait.For(t, drained).Err); err != nil {
+		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -217,10 +217,10 @@ func TestOutbox_ReusesBuffers(t *testing.T) {
 	o := newOutbox(noSyscall{server}, func(m any) { drained <- m.(*SocketWritten) })
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	piece := make([]byte, keepBuffer)
+	piece := make([]byte, maxPooledBuffer)
 	for range 1000 {
 		for !o.hasRoom() {
-			if err := o.drained(wait.For(t, drained).Err); err != nil {
+			if err := o.drained(wait.Receive(t, drained).Err); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -41,7 +41,7 @@ func (t *tracer) Read(b []byte) (n int, err error) {
 		if err != nil {
 			return 0, err
 		}
-		p, err := t.behind()
+		p, err := t.readTraceContext()
 		if err != nil {
 			return 0, err
 		}
@@ -56,12 +56,12 @@ func (t *tracer) Read(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// behind reads the trace context that follows a request.
-func (t *tracer) behind() (*wire.TraceParent, error) {
+// readTraceContext reads the trace context that follows a request.
+func (t *tracer) readTraceContext() (*wire.TraceParent, error) {
 	if has, err := t.in.ReadByte(); err != nil || has == 0 {
 		return nil, err
 	}
-	var lines [wire.TraceLines]string
+	var lines [wire.TraceContextLines]string
 	for i := range lines {
 		line, err := t.in.ReadSlice('\n')
 		if err == bufio.ErrBufferFull {

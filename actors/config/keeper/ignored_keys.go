@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// unreadRow is a group of Keeper keys that Troupe does not translate, with the warning or error that they cause.
-type unreadRow struct {
+// ignoredKeyGroup is a group of Keeper keys that Troupe does not translate, with the warning or error that they cause.
+type ignoredKeyGroup struct {
 	severity Severity
 	why      string
 	keys     string // space-separated; a trailing * matches any suffix
@@ -15,46 +15,46 @@ type unreadRow struct {
 
 const yes, no = "true 1 yes on", "false 0 no off"
 
-// unreadKeys lists the Keeper keys that are not translated. A key is refused if ignoring it would admit a client that
+// ignoredKeys lists the Keeper keys that are not translated. A key is refused if ignoring it would admit a client that
 // Keeper rejects, or weaken the protection of the data. The first matching row applies.
-var unreadKeys = []unreadRow{
-	{Refused, "Troupe does not support a password in the handshake, so every client would be admitted: use ACLs, or require client certificates with verificationMode strict",
+var ignoredKeys = []ignoredKeyGroup{
+	{SeverityRefused, "Troupe does not support a password in the handshake, so every client would be admitted: use ACLs, or require client certificates with verificationMode strict",
 		"client_password* keeper_server.client_password*", ""},
-	{Refused, "a delete checks only the parent's ACL, as in ZooKeeper, so deletes that this key forbids would succeed", coordination + "check_node_acl_on_remove", no},
-	{Refused, "Troupe does not recover a lost quorum through a setting: remove this key, and see 'troupe help recovery'", keeperServer + "force_recovery", no},
-	{Refused, "snapshots are not uploaded, so there would be no backups: remove it, and schedule 'troupe backup', which writes to S3", keeperServer + "s3_snapshot", ""},
-	{Refused, "Troupe cannot limit the length of certificate chains, so longer ones would be accepted: remove this key", openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
+	{SeverityRefused, "a delete checks only the parent's ACL, as in ZooKeeper, so deletes that this key forbids would succeed", coordination + "check_node_acl_on_remove", no},
+	{SeverityRefused, "Troupe does not recover a lost quorum through a setting: remove this key, and see 'troupe help recovery'", keeperServer + "force_recovery", no},
+	{SeverityRefused, "snapshots are not uploaded, so there would be no backups: remove it, and schedule 'troupe backup', which writes to S3", keeperServer + "s3_snapshot", ""},
+	{SeverityRefused, "Troupe cannot limit the length of certificate chains, so longer ones would be accepted: remove this key", openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
 
-	{Warning, "Troupe logs to standard error or to --log-file, at the level of --log-level", "logger " + coordination + "raft_logs_level", ""},
-	{Warning, "Troupe uses log_storage_path and snapshot_storage_path instead", "path keeper_server.storage_path", ""},
-	{Warning, "all data are in the directories for logs and snapshots", "storage_configuration keeper_server.state_storage_disk keeper_server.log_storage_disk " +
+	{SeverityWarning, "Troupe logs to standard error or to --log-file, at the level of --log-level", "logger " + coordination + "raft_logs_level", ""},
+	{SeverityWarning, "Troupe uses log_storage_path and snapshot_storage_path instead", "path keeper_server.storage_path", ""},
+	{SeverityWarning, "all data are in the directories for logs and snapshots", "storage_configuration keeper_server.state_storage_disk keeper_server.log_storage_disk " +
 		"keeper_server.snapshot_storage_disk keeper_server.latest_* keeper_server.old_* keeper_server.rocksdb*", ""},
-	{Warning, "Troupe keeps a single snapshot, which it updates in place, and always purges old logs", coordination + "snapshots_to_keep " + coordination + "reserved_log_items " +
+	{SeverityWarning, "Troupe keeps a single snapshot, which it updates in place, and always purges old logs", coordination + "snapshots_to_keep " + coordination + "reserved_log_items " +
 		coordination + "rotate_log_storage_interval " + coordination + "compress_* keeper_server.create_snapshot_on_exit", ""},
-	{Warning, "failure detection uses troupe.peerTimeout, in milliseconds", coordination + "heart_beat_interval_ms " + coordination + "election_timeout_* " +
+	{SeverityWarning, "failure detection uses troupe.peerTimeout, in milliseconds", coordination + "heart_beat_interval_ms " + coordination + "election_timeout_* " +
 		coordination + "leadership_expiry_ms", ""},
-	{Warning, "the server does not time requests out; only the client's timeout applies", coordination + "operation_timeout_ms", ""},
-	{Warning, "each client negotiates 32-bit or 64-bit xids", coordination + "use_xid_64 keeper_server.use_xid_64", yes},
-	{Warning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
-	{Warning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
-	{Warning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
-	{Warning, "the digest of the tree is always computed", keeperServer + "digest_enabled", yes},
-	{Warning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
-	{Warning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", no},
-	{Warning, "all metrics are always exported to Prometheus", "prometheus.*", yes},
-	{Warning, "Troupe does not have this feature", keeperServer + "feature_flags.*", no},
-	{Warning, "only the CAs in caConfig are trusted", openSSL + "loadDefaultCAFile " + openSSLClient + "loadDefaultCAFile", no},
-	{Warning, "TLS 1.2 and 1.3 are accepted, and nothing earlier", openSSL + "requireTLSv1*", yes},
-	{Warning, "quorum connections always use TLS 1.3, and both sides verify the certificate of openSSL.server", openSSLClient + "*", ""},
-	{Warning, "it tunes OpenSSL, which Troupe does not use", openSSL + "*", ""},
-	{Warning, "it does not apply to Troupe", "*", ""},
+	{SeverityWarning, "the server does not time requests out; only the client's timeout applies", coordination + "operation_timeout_ms", ""},
+	{SeverityWarning, "each client negotiates 32-bit or 64-bit xids", coordination + "use_xid_64 keeper_server.use_xid_64", yes},
+	{SeverityWarning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
+	{SeverityWarning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
+	{SeverityWarning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
+	{SeverityWarning, "the digest of the tree is always computed", keeperServer + "digest_enabled", yes},
+	{SeverityWarning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
+	{SeverityWarning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", no},
+	{SeverityWarning, "all metrics are always exported to Prometheus", "prometheus.*", yes},
+	{SeverityWarning, "Troupe does not have this feature", keeperServer + "feature_flags.*", no},
+	{SeverityWarning, "only the CAs in caConfig are trusted", openSSL + "loadDefaultCAFile " + openSSLClient + "loadDefaultCAFile", no},
+	{SeverityWarning, "TLS 1.2 and 1.3 are accepted, and nothing earlier", openSSL + "requireTLSv1*", yes},
+	{SeverityWarning, "quorum connections always use TLS 1.3, and both sides verify the certificate of openSSL.server", openSSLClient + "*", ""},
+	{SeverityWarning, "it tunes OpenSSL, which Troupe does not use", openSSL + "*", ""},
+	{SeverityWarning, "it does not apply to Troupe", "*", ""},
 }
 
 // reportUnread warns about, or refuses, a Keeper setting that the translation did not use. The boolean argument is true
 // if the element repeats an earlier sibling's name.
 func (t *translator) reportUnread(s setting, again bool) {
 	path := genericPath(s.path)
-	row := unreadKeys[slices.IndexFunc(unreadKeys, func(r unreadRow) bool {
+	row := ignoredKeys[slices.IndexFunc(ignoredKeys, func(r ignoredKeyGroup) bool {
 		return slices.ContainsFunc(strings.Fields(r.keys), func(key string) bool {
 			prefix, more := strings.CutSuffix(key, "*")
 			return key == path || more && strings.HasPrefix(path, prefix)
@@ -62,7 +62,7 @@ func (t *translator) reportUnread(s setting, again bool) {
 	})]
 	switch {
 	case slices.Contains(strings.Fields(row.harmless), strings.ToLower(s.Text)):
-	case row.severity == Refused:
+	case row.severity == SeverityRefused:
 		t.refuse(t.entry(s), row.why)
 	case again:
 		t.warn(t.entry(s), "ignored: only the first element with this name is used")

@@ -46,7 +46,7 @@ func (t *translator) servers() {
 		server := t.use(raft.child(e, e.Name))
 		n, host, ok := t.raftServer(server, numbers)
 		t.startAsFollower(server, ok && n == own)
-		t.RejectedKeys[AnyRaftServer] = t.RejectedKeys[AnyRaftServer] || !ok
+		t.RejectedKeys[AnyServerKey] = t.RejectedKeys[AnyServerKey] || !ok
 		if numbers = append(numbers, n); ok && n == own {
 			ownHost = host
 		}
@@ -57,12 +57,12 @@ func (t *translator) servers() {
 	case !id.exists():
 	case err != nil || own < 0:
 		t.bad(t.entry(id), "want a number: the id of this server in raft_configuration")
-	case ownHost == "" && !t.RejectedKeys[AnyRaftServer]:
+	case ownHost == "" && !t.RejectedKeys[AnyServerKey]:
 		t.bad(t.entry(id), "raft_configuration has no server with this id")
 	default:
-		t.ID = wire.ServerID(own)
+		t.ServerID = wire.ServerID(own)
 	}
-	if s := t.get(keeperServer + "enable_reconfiguration"); t.on(s, false) {
+	if s := t.get(keeperServer + "enable_reconfiguration"); t.boolean(s, false) {
 		t.put("reconfigEnabled", "true", s)
 		t.put("standaloneEnabled", "false", s)
 		grows = true
@@ -109,7 +109,7 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 		return -1, "", false
 	}
 	role := serverlist.Participant
-	if !t.on(t.below(s, "can_become_leader"), true) {
+	if !t.boolean(t.below(s, "can_become_leader"), true) {
 		role = serverlist.Observer
 	}
 	if priority := s.Find("priority"); priority != nil && priority.Text == "0" {
@@ -148,7 +148,7 @@ func (t *translator) tuning() {
 	t.put("maxSessionTimeout", most, longest)
 	t.put("minSessionTimeout", least, shortest)
 	t.copyQuantity("snapCount", t.get(coordination+"snapshot_distance"))
-	if s := t.get(coordination + "force_sync"); !t.on(s, true) {
+	if s := t.get(coordination + "force_sync"); !t.boolean(s, true) {
 		t.put("forceSync", "no", s)
 	}
 	size := t.get(coordination + "max_request_size")
@@ -170,7 +170,7 @@ func (t *translator) tuning() {
 			t.put("memory.fullAt", "90", s)
 		}
 	}
-	if s := t.get(coordination + "quorum_reads"); t.on(s, false) {
+	if s := t.get(coordination + "quorum_reads"); t.boolean(s, false) {
 		t.put("linearizableReads", "true", s)
 	}
 	t.copy("znode.container.checkIntervalMs", t.get(coordination+"container_gc_period_ms"))
@@ -202,7 +202,7 @@ func (t *translator) copyQuantity(name string, s setting) {
 
 // access translates the Keeper settings for access control: cleanup_old_and_ignore_new_acl and umask.
 func (t *translator) access() {
-	if s := t.get(keeperServer + "cleanup_old_and_ignore_new_acl"); t.on(s, false) {
+	if s := t.get(keeperServer + "cleanup_old_and_ignore_new_acl"); t.boolean(s, false) {
 		t.put("skipACL", "yes", s)
 		t.warn(t.entry(s), "ACLs are not checked, but unlike in Keeper they are still stored, and apply again without this key")
 	}
@@ -225,7 +225,7 @@ func (t *translator) features() {
 		s, feature := flags.child(e, e.Name), wire.Feature(e.Name)
 		switch {
 		case feature == 0:
-		case !t.on(t.use(s), true):
+		case !t.boolean(t.use(s), true):
 			t.HiddenFeatures |= feature & wire.AllFeatures
 		case feature&wire.AllFeatures == 0:
 			t.warn(t.entry(s), "ignored: Troupe does not support this feature, and ClickHouse works without it")

@@ -42,7 +42,7 @@ func (t *translator) ports() {
 // address that this machine is most likely able to bind.
 func (t *translator) listenHosts() (hosts []string, first setting) {
 	all := t.hosts("listen_host")
-	t.Settings.ListenTry = t.on(t.get("listen_try"), false) || len(all) == 0
+	t.Settings.ListenTry = t.boolean(t.get("listen_try"), false) || len(all) == 0
 	if len(all) == 0 {
 		return []string{"127.0.0.1", "::1"}, setting{path: "listen_host"}
 	}
@@ -100,7 +100,7 @@ func isLoopback(host string) bool {
 // interserver_listen_host names some. If this server's own host is a loopback address, it listens only there.
 func (t *translator) listenForServers(own string) {
 	all, k := t.hosts("interserver_listen_host"), &t.Settings
-	ipv6 := t.on(t.get(keeperServer+"enable_ipv6"), true)
+	ipv6 := t.boolean(t.get(keeperServer+"enable_ipv6"), true)
 	if len(all) > 0 {
 		ipv6 = slices.ContainsFunc(all, func(h host) bool { return net.ParseIP(h.name).To4() == nil })
 	}

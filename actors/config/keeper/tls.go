@@ -13,8 +13,8 @@ const openSSL, openSSLClient = "openSSL.server.", "openSSL.client."
 func (t *translator) certificates() {
 	raft := t.get(keeperServer + "raft_configuration.secure")
 	clients, https := t.root.Find(keeperServer+"tcp_port_secure") != nil, t.root.Find(HTTPSPort) != nil
-	grows := t.on(t.get(keeperServer+"enable_reconfiguration"), false) // with reconfig, even a single server opens its quorum port
-	servers := t.on(raft, false) && (grows || len(raftServers(t.root.Find(keeperServer+"raft_configuration"))) > 1)
+	grows := t.boolean(t.get(keeperServer+"enable_reconfiguration"), false) // with reconfig, even a single server opens its quorum port
+	servers := t.boolean(raft, false) && (grows || len(raftServers(t.root.Find(keeperServer+"raft_configuration"))) > 1)
 	if !clients && !servers && !https {
 		if s := t.get("openSSL"); s.exists() {
 			t.warn(t.entry(s), "ignored: it takes effect with tcp_port_secure, http_control.secure_port, or between several servers with raft_configuration.secure")
@@ -36,7 +36,7 @@ func (t *translator) certificates() {
 		t.httpsControl()
 	}
 	names := t.get(openSSL + "extendedVerification")
-	checksNames := t.on(names, false)
+	checksNames := t.boolean(names, false)
 	if clients {
 		mode := t.get(openSSL + "verificationMode")
 		auth, known := map[string]string{"none": "none", "relaxed": "want", "once": "want", "strict": "need"}[strings.ToLower(mode.or("relaxed"))]
@@ -55,17 +55,17 @@ func (t *translator) certificates() {
 	if servers {
 		t.put("sslQuorum", "true", raft)
 		t.put("sslQuorumReloadCertFiles", "true", raft)
-		t.stores("ssl.quorum.", t.raftAuthorities(), true)
-		if !t.on(t.get(openSSLClient+"extendedVerification"), false) && !checksNames {
+		t.stores("ssl.quorum.", t.raftCAs(), true)
+		if !t.boolean(t.get(openSSLClient+"extendedVerification"), false) && !checksNames {
 			t.put("ssl.quorum.hostnameVerification", "false", names)
 		}
 	}
 }
 
-// raftAuthorities returns the caConfig setting by which peers' certificates are verified. Keeper uses openSSL.client
+// raftCAs returns the caConfig setting by which peers' certificates are verified. Keeper uses openSSL.client
 // for outgoing connections, and openSSL.server for incoming ones if that is strict. Troupe uses one set of CAs for
 // both.
-func (t *translator) raftAuthorities() setting {
+func (t *translator) raftCAs() setting {
 	mode := func(section string) string {
 		return strings.ToLower(t.get(section + "verificationMode").or(""))
 	}
@@ -79,12 +79,12 @@ func (t *translator) raftAuthorities() setting {
 	}
 	t.warn(t.entry(t.get(openSSLClient+"verificationMode")), "Troupe's servers always verify each other's certificates. Without a caConfig, only this server's own certificateFile is trusted: "+
 		"all servers need the same one")
-	return t.first(CertificateFile, openSSL+"privateKeyFile")
+	return t.first(CertificateFilePath, openSSL+"privateKeyFile")
 }
 
 // httpsControl translates the port at which the admin server speaks HTTPS.
 func (t *translator) httpsControl() {
-	port, own, key := t.get(HTTPSPort), t.first(CertificateFile, openSSL+"privateKeyFile"), t.get(openSSL+"privateKeyFile")
+	port, own, key := t.get(HTTPSPort), t.first(CertificateFilePath, openSSL+"privateKeyFile"), t.get(openSSL+"privateKeyFile")
 	if !port.exists() {
 		return
 	}
@@ -98,7 +98,7 @@ func (t *translator) httpsControl() {
 	if key.or(own.Text) != own.Text {
 		h.KeyStore.KeyPath = key.Text
 	}
-	t.Certificate = t.entry(own)
+	t.HTTPSCertificateEntry = t.entry(own)
 	if mode := t.get(openSSL + "verificationMode"); strings.EqualFold(mode.or(""), "strict") {
 		h.NeedCert, h.TrustStore.Path = true, t.get(openSSL+"caConfig").or("")
 		if h.TrustStore.Path == "" {
@@ -111,32 +111,32 @@ func (t *translator) httpsControl() {
 // stores translates the key store and trust store into the zoo.cfg keys with the given prefix. The last argument is
 // true if the peer must present a certificate, which makes the trust store mandatory.
 func (t *translator) stores(prefix string, authorities setting, proves bool) {
-	own := t.first(CertificateFile, openSSL+"privateKeyFile")
+	own := t.first(CertificateFilePath, openSSL+"privateKeyFile")
 	t.copy(prefix+"keyStore.location", own)
 	t.copy(prefix+"keyStore.password", t.below(t.get(openSSL+"privateKeyPassphraseHandler"), "options.password"))
 	t.copy(prefix+"trustStore.location", authorities)
 	if !own.exists() {
-		t.lacks(own.path, prefix+"keyStore.location", "not set; for TLS it must name a file with this server's certificates")
+		t.reportMissing(own.path, prefix+"keyStore.location", "not set; for TLS it must name a file with this server's certificates")
 	}
 	if !authorities.exists() && proves {
-		t.lacks(authorities.path, prefix+"trustStore.location", "not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
+		t.reportMissing(authorities.path, prefix+"trustStore.location", "not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
 			"so it must name a file with the CA certificates; the system's CAs are not trusted")
 	}
 }
 
-// lacks reports a missing setting once, under Keeper's name, and suppresses the message about the zoo.cfg key.
-func (t *translator) lacks(path, name, reason string) {
+// reportMissing reports a missing setting once, under Keeper's name, and suppresses the message about the zoo.cfg key.
+func (t *translator) reportMissing(path, name, reason string) {
 	if !t.RejectedKeys[path] {
 		t.missing(path, reason)
 	}
 	t.RejectedKeys[path], t.RejectedKeys[name] = true, true
-	t.MissingEntries = append(t.MissingEntries, Entry{KeeperKey: path, ZooCfgKey: name, File: t.file})
+	t.PlaceholderEntries = append(t.PlaceholderEntries, Entry{KeeperKey: path, ZooCfgKey: name, File: t.file})
 }
 
 // keyFile records the path of the private key, if Keeper's configuration keeps it separate from the certificate file.
 func (t *translator) keyFile() {
-	if key := t.get(openSSL + "privateKeyFile"); key.exists() && key.Text != t.get(CertificateFile).or(key.Text) {
-		t.KeyFile = key.Text
+	if key := t.get(openSSL + "privateKeyFile"); key.exists() && key.Text != t.get(CertificateFilePath).or(key.Text) {
+		t.PrivateKeyFile = key.Text
 	}
 }
 
@@ -145,7 +145,7 @@ func (t *translator) protocols() {
 	disabled, newest := t.get(openSSL+"disableProtocols"), t.get(openSSL+"requireTLSv1_3")
 	list := strings.ToLower(disabled.or(""))
 	var allowed []string
-	if !t.on(newest, false) && !strings.Contains(list, "tlsv1_2") {
+	if !t.boolean(newest, false) && !strings.Contains(list, "tlsv1_2") {
 		allowed = append(allowed, "TLSv1.2")
 	}
 	if !strings.Contains(list, "tlsv1_3") {

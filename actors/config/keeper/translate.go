@@ -41,7 +41,7 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	if err != nil {
 		return nil, err
 	}
-	t := &translator{Translation: Translation{ID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
+	t := &translator{Translation: Translation{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
 	if root.Find("keeper_server") == nil {
 		t.missing("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")
 		return &t.Translation, nil
@@ -123,17 +123,17 @@ func (t *translator) entry(s setting) Entry {
 func (t *translator) put(name, value string, because setting) {
 	e := t.entry(because)
 	e.ZooCfgKey, e.Value = name, value
-	t.Entries = append(slices.DeleteFunc(t.Entries, func(earlier Entry) bool { return earlier.ZooCfgKey == name }), e)
+	t.ZooCfgEntries = append(slices.DeleteFunc(t.ZooCfgEntries, func(earlier Entry) bool { return earlier.ZooCfgKey == name }), e)
 }
 
 func (t *translator) warn(e Entry, reason string) {
-	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, Warning, reason})
+	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityWarning, reason})
 }
 func (t *translator) bad(e Entry, reason string) {
-	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, BadValue, reason})
+	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityBadValue, reason})
 }
 func (t *translator) refuse(e Entry, reason string) {
-	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, Refused, reason})
+	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityRefused, reason})
 }
 func (t *translator) missing(path, reason string) { t.refuse(t.entry(setting{path: path}), reason) }
 
@@ -154,8 +154,8 @@ func (t *translator) copy(name string, s setting) {
 	}
 }
 
-// on parses a boolean setting in any of Keeper's spellings. It returns the given default if s is missing or invalid.
-func (t *translator) on(s setting, usual bool) bool {
+// boolean parses a boolean setting in any of Keeper's spellings. It returns the given default if s is missing or invalid.
+func (t *translator) boolean(s setting, usual bool) bool {
 	if !s.exists() {
 		return usual
 	}
@@ -197,7 +197,7 @@ func (t *translator) listValues(parent setting) {
 		if s := parent.child(c, c.Name); len(c.Children) > 0 {
 			t.listValues(s)
 		} else {
-			t.Values = append(t.Values, Value{s.path, c.Text, t.read[c]})
+			t.LeafElements = append(t.LeafElements, Value{s.path, c.Text, t.read[c]})
 		}
 	}
 }

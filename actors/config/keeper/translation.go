@@ -7,33 +7,33 @@ import (
 
 // Paths of Keeper settings that package config refers to.
 const (
-	CertificateFile = openSSL + "certificateFile"
-	HTTPSPort       = keeperServer + "http_control.secure_port"
-	RaftKey         = keeperServer + "raft_configuration"
+	CertificateFilePath   = openSSL + "certificateFile"
+	HTTPSPort             = keeperServer + "http_control.secure_port"
+	RaftConfigurationPath = keeperServer + "raft_configuration"
 )
 
-// AnyRaftServer is the placeholder key in Translation.RejectedKeys which says that some server in Keeper's
+// AnyServerKey is the placeholder key in Translation.RejectedKeys which says that some server in Keeper's
 // raft_configuration is invalid.
-const AnyRaftServer = "server.N"
+const AnyServerKey = "server.N"
 
 // Translation is a ClickHouse Keeper configuration converted to zoo.cfg keys, with the resulting warnings and errors.
 type Translation struct {
-	Entries     []Entry // the translated settings, at most one per zoo.cfg key
-	Diagnostics []Diagnostic
+	ZooCfgEntries []Entry // the translated settings, at most one per zoo.cfg key
+	Diagnostics   []Diagnostic
 	// RejectedKeys has the zoo.cfg keys that already have a Diagnostic, so that they are not also reported as missing.
-	// MissingEntries has placeholder entries for those that later validation expects to find.
-	RejectedKeys   map[string]bool
-	MissingEntries []Entry
+	// PlaceholderEntries has placeholder entries for those that later validation expects to find.
+	RejectedKeys       map[string]bool
+	PlaceholderEntries []Entry
 
-	// Values has all of the file's values, in order, after merging and substitution.
-	Values []Value
+	// LeafElements has all of the file's values, in order, after merging and substitution.
+	LeafElements []Value
 
-	ID             wire.ServerID // this server's id; wire.Nobody if it is not known
+	ServerID       wire.ServerID // this server's id; wire.Nobody if it is not known
 	HiddenFeatures wire.Features
 	Settings       Settings
 
-	KeyFile     string // path of the private key, if it is not in the certificate file
-	Certificate Entry  // the Keeper setting that names the HTTPS port's certificate, for error messages
+	PrivateKeyFile        string // path of the private key, if it is not in the certificate file
+	HTTPSCertificateEntry Entry  // the Keeper setting that names the HTTPS port's certificate, for error messages
 }
 
 // Entry is a zoo.cfg key and value, together with the Keeper element that it was translated from.
@@ -47,7 +47,7 @@ type Entry struct {
 // Value is a leaf element of a Keeper configuration, with its dotted path and text.
 type Value struct {
 	Path, Text string
-	Used       bool // the translation has read the element
+	Translated bool // the translation has read the element
 }
 
 // Diagnostic is a warning or error about an element of a Keeper configuration.
@@ -62,9 +62,9 @@ type Severity int
 
 // The severities of a Diagnostic.
 const (
-	Warning  Severity = iota // the server starts
-	BadValue                 // the server does not start, and the message shows the value
-	Refused                  // the server does not start, and the message hides the value, which may be secret
+	SeverityWarning  Severity = iota // the server starts
+	SeverityBadValue                 // the server does not start, and the message shows the value
+	SeverityRefused                  // the server does not start, and the message hides the value, which may be secret
 )
 
 // Settings holds the Keeper settings that have no zoo.cfg key.
@@ -86,12 +86,12 @@ type Settings struct {
 	MemorySoftLimit        int64 // memory use in bytes at which writes that add data are refused; 0 if unset
 }
 
-// KeyNames maps zoo.cfg keys to their Keeper equivalents, for keys that messages may mention even if they are not set.
-func KeyNames() map[string]string {
+// KeeperKeysByZooCfgKey maps zoo.cfg keys to their Keeper equivalents, for keys that messages may mention even if they are not set.
+func KeeperKeysByZooCfgKey() map[string]string {
 	return map[string]string{
-		"myid": keeperServer + "server_id", "reconfigEnabled": keeperServer + "enable_reconfiguration", "sslQuorum": RaftKey + ".secure",
+		"myid": keeperServer + "server_id", "reconfigEnabled": keeperServer + "enable_reconfiguration", "sslQuorum": RaftConfigurationPath + ".secure",
 		"clientPort": keeperServer + "tcp_port", "secureClientPort": keeperServer + "tcp_port_secure", "admin.serverPort": keeperServer + "http_control.port",
-		"metricsProvider.httpPort": "prometheus.port", "linearizableReads": coordination + "quorum_reads", "startAsFollower": RaftKey + ".server.start_as_follower",
+		"metricsProvider.httpPort": "prometheus.port", "linearizableReads": coordination + "quorum_reads", "startAsFollower": RaftConfigurationPath + ".server.start_as_follower",
 		"dataDir": keeperServer + "snapshot_storage_path", "dataLogDir": keeperServer + "log_storage_path",
 	}
 }

@@ -64,5 +64,5 @@ func javaHost(host string) string {
 	if err != nil || !addr.Is6() {
 		return host
 	}
-	return "[" + tlsserver.JavaAddress(addr) + "]"
+	return "[" + tlsserver.FormatIPLikeJava(addr) + "]"
 }

@@ -34,9 +34,9 @@ func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
 	return keeperClient && err != nil
 }
 
-// ReconfigureAsKeeper is like Reconfigure, by Keeper's rules: a member's address and role cannot change, and only
+// ReconfigureKeeperStyle is like Reconfigure, by Keeper's rules: a member's address and role cannot change, and only
 // members can leave.
-func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
+func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
 	l, err := Parse(list)
 	switch {
 	case err != nil:
@@ -52,7 +52,7 @@ func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next strin
 	for _, line := range parts(q.Joining, ",") {
 		s, err := joiningKeeper(line)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", properties.Printable(line), err)
+			return "", fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
 		}
 		// A line for an existing member can change only its priority, which Troupe ignores.
 		if i := indexOf(l.Servers, s.ID); i < 0 {
@@ -64,7 +64,7 @@ func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next strin
 	for _, number := range parts(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || indexOf(members, wire.ServerID(id)) < 0 {
-			return "", errors.New(properties.Printable(number) + " is not the id of a member")
+			return "", errors.New(properties.TruncateAndEscape(number) + " is not the id of a member")
 		}
 		l.Servers = slices.DeleteFunc(l.Servers, func(s Server) bool { return s.ID == wire.ServerID(id) })
 	}

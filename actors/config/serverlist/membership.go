@@ -24,9 +24,9 @@ type Membership struct {
 }
 
 const (
-	lastLine = "last="
-	heldLine = "held="
-	whyLine  = "why="
+	lastLine   = "last="
+	pausedLine = "held="
+	whyLine    = "why="
 )
 
 // Parse parses server.N, group.N and weight.N lines. A version line is ignored, and any other line is an
@@ -54,7 +54,7 @@ func (l *Membership) set(key, value string) error {
 		last, err := ParseID(value)
 		l.LastID = last
 		return err
-	case key+"=" == heldLine:
+	case key+"=" == pausedLine:
 		l.AutopilotPaused = value == "true"
 		return nil
 	case key+"=" == whyLine:
@@ -64,11 +64,11 @@ func (l *Membership) set(key, value string) error {
 		return l.add(number, value)
 	case quorum.IsGroupKey(key):
 		if err := l.Groups.Set(key, value); err != nil {
-			return fmt.Errorf("%s: %w", properties.Printable(key), err)
+			return fmt.Errorf("%s: %w", properties.TruncateAndEscape(key), err)
 		}
 		return nil
 	}
-	return fmt.Errorf("found %s, want server.N=%s", properties.Printable(key), strings.TrimPrefix(serverForm, "want "))
+	return fmt.Errorf("found %s, want server.N=%s", properties.TruncateAndEscape(key), strings.TrimPrefix(serverForm, "want "))
 }
 
 // add parses the server id and the value of a server.N line, and appends the server to the membership.
@@ -96,8 +96,8 @@ func (l Membership) ServersNotIn(o Membership) []Server {
 	})
 }
 
-// Quorum converts the membership to a quorum.Config: voters, observers and groups.
-func (l Membership) Quorum() quorum.Config {
+// QuorumConfig converts the membership to a quorum.Config: voters, observers and groups.
+func (l Membership) QuorumConfig() quorum.Config {
 	return quorum.Config{Voters: l.Voters(), Observers: l.Observers(), Groups: l.Groups}
 }
 
@@ -114,7 +114,7 @@ func (l Membership) String() string {
 		text += fmt.Sprintln(lastLine + fmt.Sprint(l.LastID))
 	}
 	if l.AutopilotPaused {
-		text += heldLine + "true\n"
+		text += pausedLine + "true\n"
 	}
 	if l.ChangeReason != "" {
 		text += whyLine + l.ChangeReason + "\n"
@@ -128,7 +128,7 @@ func (l *Membership) inherit(was Membership, asked string) {
 	for _, s := range append(slices.Clone(was.Servers), l.Servers...) {
 		l.LastID = max(l.LastID, was.LastID, s.ID)
 	}
-	if !strings.Contains(asked, heldLine) {
+	if !strings.Contains(asked, pausedLine) {
 		l.AutopilotPaused = was.AutopilotPaused
 	}
 	if l.ChangeReason == was.ChangeReason { // the client has merely copied the old reason

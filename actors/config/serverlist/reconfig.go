@@ -35,7 +35,7 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 	if err := unique(l.Servers, rules); err != nil {
 		return "", err
 	}
-	if rules.AssignsIDs {
+	if rules.AssignsServerIDs {
 		was, err := Parse(list)
 		if err != nil {
 			return "", err
@@ -55,7 +55,7 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 		}
 		return "", errors.New(few)
 	}
-	if err := l.Groups.Check(voters); err != nil {
+	if err := l.Groups.CheckAllVotersGrouped(voters); err != nil {
 		return "", err
 	}
 	for _, s := range l.Servers {
@@ -96,14 +96,14 @@ func applyIncremental(servers []Server, q *wire.Reconfig) ([]Server, error) {
 	for _, number := range parts(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
-			return nil, wire.MarshallingError.Because(properties.Printable(number) + " is not a server id")
+			return nil, wire.MarshallingError.Because(properties.TruncateAndEscape(number) + " is not a server id")
 		}
 		without(wire.ServerID(id))
 	}
 	for _, line := range parts(q.Joining, ",") {
 		s, err := joining(line)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", properties.Printable(line), err)
+			return nil, fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
 		}
 		without(s.ID)
 		servers = append(servers, s)
@@ -164,8 +164,8 @@ func unique(servers []Server, rules Rules) error {
 type Rules struct {
 	StandaloneEnabled  bool // standaloneEnabled=true: a membership needs at least two voters
 	MultiAddress       bool // a server may have several addresses
-	AssignsIDs         bool // the ensemble assigns server ids itself
+	AssignsServerIDs   bool // the ensemble assigns server ids itself
 	AcceptKeeperFormat bool // the configuration is ClickHouse Keeper's, so requests may have Keeper's form
-	// KeeperSkipsACL lets every client make requests in Keeper's form, whatever the ACL of /zookeeper/config is.
-	KeeperSkipsACL bool
+	// KeeperReconfigSkipsACL lets every client make requests in Keeper's form, whatever the ACL of /zookeeper/config is.
+	KeeperReconfigSkipsACL bool
 }

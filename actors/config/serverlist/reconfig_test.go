@@ -120,7 +120,7 @@ func TestReconfigure_KeepsAutopilotMetadataOnlyIfAutopilotIsEnabled(t *testing.T
 		"as a client read it":   {one + two + kept, wire.Reconfig{NewMembers: one + kept}, true, one + "last=2\nheld=true\n"},
 		"with a list in a file": {one, wire.Reconfig{NewMembers: one + two + kept}, false, one + two},
 	} {
-		if got, err := Reconfigure(c.from, &c.q, Rules{AssignsIDs: c.numbers}); got != c.want || err != nil {
+		if got, err := Reconfigure(c.from, &c.q, Rules{AssignsServerIDs: c.numbers}); got != c.want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}

@@ -134,7 +134,7 @@ func ParsePort(s string) (int, error) {
 	if err == nil && 0 < n && n <= math.MaxUint16 {
 		return int(n), nil
 	}
-	reason := fmt.Sprintf("found %s, want a number from 1 to 65535", properties.Printable(s))
+	reason := fmt.Sprintf("found %s, want a number from 1 to 65535", properties.TruncateAndEscape(s))
 	if err == nil && n != 0 {
 		return 0, wire.MarshallingError.Because(reason)
 	}

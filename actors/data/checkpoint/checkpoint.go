@@ -37,9 +37,9 @@ type (
 
 // Messages that the checkpoint writer sends to itself.
 type (
-	// logged says that the WAL has synced every record that a pending checkpoint covers, so the checkpoint may be
+	// walSynced says that the WAL has synced every record that a pending checkpoint covers, so the checkpoint may be
 	// written. It is delivered by a txlog.Barrier.
-	logged struct{ *Save }
+	walSynced struct{ *Save }
 )
 
 // Disk is the part of snapshot.Snapshot that the actor uses.
@@ -66,8 +66,8 @@ func New(disk Disk, log *actor.PID, last wire.Zxid, busy *sync.WaitGroup) *Write
 func (w *Writer) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *Save: // a checkpoint must never be ahead of the WAL, but the tree can be, so flush the WAL first
-		c.Send(w.log, &txlog.Barrier{To: c.Self(), Message: logged{m}})
-	case logged:
+		c.Send(w.log, &txlog.Barrier{To: c.Self(), Message: walSynced{m}})
+	case walSynced:
 		w.onSave(c, m.Save)
 	}
 }

@@ -52,7 +52,7 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 			record(c)
 		})
 	}))
-	pid := wait.For(t, spawned)
+	pid := wait.Receive(t, spawned)
 	t.Cleanup(func() {
 		_ = sys.Root.StopFuture(parent).Wait() // fails only if the test has already failed
 		sys.Shutdown()
@@ -69,7 +69,7 @@ func TestWriter_TrimsTheWALOnlyAfterTheCheckpointIsOnDisk(t *testing.T) {
 	s := &schema.Session{Timeout: 4000, Password: []byte("p")}
 	save(&znode.Snapshot{Zxid: 20, Digest: 5, Nodes: func(yield func(string, *schema.Znode) bool) { _ = yield("/a", z) && yield("/gone", nil) },
 		Sessions: map[wire.SessionID]*schema.Session{-1: s, 2: nil}})
-	c := wait.For(t, d.calls)
+	c := wait.Receive(t, d.calls)
 	if len(told) != 0 {
 		t.Fatal("the checkpoint is reported before it is on disk")
 	}
@@ -104,7 +104,7 @@ func TestWriter_TrimsTheWALOnlyAfterTheCheckpointIsOnDisk(t *testing.T) {
 		t.Helper()
 		var below, at wire.Zxid
 		for range 2 {
-			switch m := wait.For(t, told).(type) {
+			switch m := wait.Receive(t, told).(type) {
 			case *txlog.Trim:
 				below = m.Below
 			case *Saved:
@@ -117,7 +117,7 @@ func TestWriter_TrimsTheWALOnlyAfterTheCheckpointIsOnDisk(t *testing.T) {
 	}
 	expect(8, 20)
 	save(&znode.Snapshot{Zxid: 30})
-	wait.For(t, d.calls)
+	wait.Receive(t, d.calls)
 	d.done <- nil
 	expect(21, 30)
 	busy.Wait()
@@ -127,10 +127,10 @@ func TestWriter_FailedCheckpointStopsTheActor(t *testing.T) {
 	d, save, told, busy := writer(t, 0)
 	save(&znode.Snapshot{Zxid: 1})
 	save(&znode.Snapshot{Zxid: 2})
-	wait.For(t, d.calls)
+	wait.Receive(t, d.calls)
 	why := errors.New("input/output error")
 	d.done <- why
-	f, ok := wait.For(t, told).(*supervise.ChildFailed)
+	f, ok := wait.Receive(t, told).(*supervise.ChildFailed)
 	if err, isErr := f.Reason.(error); !ok || !isErr || !errors.Is(err, why) {
 		t.Fatalf("told %+v; want ok, isErr, why", f)
 	}

@@ -26,7 +26,7 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 	if g.FullPercent = 0; !g.step(120) || g.level != high {
 		t.Errorf("with FullPercent disabled: level = %d, want a change to %d", g.level, high)
 	}
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(held()))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(liveBytes()))
 	g.FullPercent = RefusePercent
 	if _, isFull := g.Sample(); !isFull || !strings.Contains(log.String(), "memory.fullAt") || strings.Count(log.String(), "\n") != 1 {
 		t.Errorf("full = %v, log %s; want full, and one line that names memory.fullAt", isFull, &log)

@@ -12,11 +12,11 @@ type Limit struct {
 	Source string // where the limit is set: a cgroup file, a ulimit flag or an environment variable
 }
 
-// variable is the environment variable that sets Go's memory limit.
-const variable = "GOMEMLIMIT"
+// memLimitEnv is the environment variable that sets Go's memory limit.
+const memLimitEnv = "GOMEMLIMIT"
 
-// allowed caches the system's memory limit in bytes, as last found by SystemLimit. It is 0 before the first call.
-var allowed atomic.Int64
+// systemLimitBytes caches the system's memory limit in bytes, as last found by SystemLimit. It is 0 before the first call.
+var systemLimitBytes atomic.Int64
 
 // SystemLimit returns the lowest limit that the system sets for this process, or the machine's memory if there is none.
 // It can change while the process runs.
@@ -27,20 +27,20 @@ func SystemLimit() Limit {
 			l = other
 		}
 	}
-	allowed.Store(l.Bytes)
+	systemLimitBytes.Store(l.Bytes)
 	return l
 }
 
-// requested is the memory limit that the operator has set with GOMEMLIMIT. It is read before ApplyLimit can lower Go's
+// requestedLimit is the memory limit that the operator has set with GOMEMLIMIT. It is read before SetGoMemoryLimit can lower Go's
 // limit.
-var requested = debug.SetMemoryLimit(-1)
+var requestedLimit = debug.SetMemoryLimit(-1)
 
-// ApplyLimit sets Go's memory limit to the system limit minus the reserve, or to GOMEMLIMIT if that is lower, and
+// SetGoMemoryLimit sets Go's memory limit to the system limit minus the reserve, or to GOMEMLIMIT if that is lower, and
 // returns the result. Call it before loading any data.
-func ApplyLimit() Limit {
+func SetGoMemoryLimit() Limit {
 	l := SystemLimit()
-	if l.Bytes -= reserve(l.Bytes); requested < l.Bytes {
-		l = Limit{requested, variable}
+	if l.Bytes -= reserve(l.Bytes); requestedLimit < l.Bytes {
+		l = Limit{requestedLimit, memLimitEnv}
 	}
 	debug.SetMemoryLimit(l.Bytes)
 	return l
@@ -53,7 +53,7 @@ func reserve(limit int64) int64 { return min(max(limit/10, 16<<20), limit/2) }
 
 // GoMemoryLimit returns how much memory Go may use: the lower of its own limit and the system's limit less the reserve.
 func GoMemoryLimit() int64 {
-	system := allowed.Load()
+	system := systemLimitBytes.Load()
 	if system == 0 {
 		system = SystemLimit().Bytes
 	}

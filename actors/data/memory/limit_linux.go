@@ -19,9 +19,9 @@ func limits() (all []Limit) {
 	}
 	mounts, _ := os.ReadFile("/proc/self/mountinfo") // if the files in /proc are unreadable, assume no cgroup limits
 	groups, _ := os.ReadFile("/proc/self/cgroup")
-	for _, file := range groupFiles(string(mounts), string(groups)) {
+	for _, file := range cgroupFiles(string(mounts), string(groups)) {
 		if text, err := os.ReadFile(file); err == nil {
-			if n, ok := groupLimit(path.Base(file), string(text)); ok {
+			if n, ok := cgroupLimit(path.Base(file), string(text)); ok {
 				all = append(all, Limit{n, file})
 			}
 		}
@@ -29,9 +29,9 @@ func limits() (all []Limit) {
 	return append(all, atStart()...)
 }
 
-// groupLimit parses the memory limit from the text of a cgroup file, and reports whether a limit is set. In cgroup v1,
+// cgroupLimit parses the memory limit from the text of a cgroup file, and reports whether a limit is set. In cgroup v1,
 // memory.stat has the lowest limit of all ancestors, including those that a container cannot see.
-func groupLimit(name, text string) (bytes int64, ok bool) {
+func cgroupLimit(name, text string) (bytes int64, ok bool) {
 	if name == "memory.stat" {
 		_, text, _ = strings.Cut(text, "hierarchical_memory_limit ")
 		text, _, _ = strings.Cut(text, "\n")
@@ -40,9 +40,9 @@ func groupLimit(name, text string) (bytes int64, ok bool) {
 	return n, err == nil && n > 0
 }
 
-// groupFiles returns the cgroup files that may limit the process's memory: those of its own cgroup and of all visible
+// cgroupFiles returns the cgroup files that may limit the process's memory: those of its own cgroup and of all visible
 // ancestors. mounts is the content of /proc/self/mountinfo, and groups is the content of /proc/self/cgroup.
-func groupFiles(mounts, groups string) (files []string) {
+func cgroupFiles(mounts, groups string) (files []string) {
 	for line := range strings.Lines(mounts) {
 		before, after, _ := strings.Cut(line, " - ")
 		about, kind := strings.Fields(before), strings.Fields(after)
@@ -60,7 +60,7 @@ func groupFiles(mounts, groups string) (files []string) {
 			continue
 		}
 		root, at := about[3], about[4]
-		for group := below(root, groupOf(groups, controller)); ; group = path.Dir(group) {
+		for group := relativeCgroup(root, cgroupOf(groups, controller)); ; group = path.Dir(group) {
 			for _, name := range names {
 				files = append(files, path.Join(at, group, name))
 			}
@@ -75,9 +75,9 @@ func groupFiles(mounts, groups string) (files []string) {
 	return files
 }
 
-// groupOf returns the process's cgroup path from the content of /proc/self/cgroup. controller names a cgroup v1
+// cgroupOf returns the process's cgroup path from the content of /proc/self/cgroup. controller names a cgroup v1
 // controller, or is "" for cgroup v2.
-func groupOf(groups, controller string) string {
+func cgroupOf(groups, controller string) string {
 	for line := range strings.Lines(groups) {
 		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && has(f[1], controller) {
 			return f[2]
@@ -89,9 +89,9 @@ func groupOf(groups, controller string) string {
 // has reports whether a comma-separated list contains a name.
 func has(list, name string) bool { return strings.Contains(","+list+",", ","+name+",") }
 
-// below returns the path of a cgroup relative to root, the cgroup at which a mount is rooted. A container often has its
+// relativeCgroup returns the path of a cgroup relative to root, the cgroup at which a mount is rooted. A container often has its
 // own cgroup as the mount's root, while /proc shows the host's path for that cgroup.
-func below(root, group string) string {
+func relativeCgroup(root, group string) string {
 	rest, within := strings.CutPrefix(group, strings.TrimSuffix(root, "/"))
 	if !within || strings.HasPrefix(group, "/..") {
 		return "/"
@@ -99,9 +99,9 @@ func below(root, group string) string {
 	return path.Join("/", rest)
 }
 
-// moreThreads is address space for threads that the process starts later: each takes 8 MiB for its stack, and up to 64
+// threadReserve is address space for threads that the process starts later: each takes 8 MiB for its stack, and up to 64
 // MiB more if it calls the C library.
-const moreThreads = 128 << 20
+const threadReserve = 128 << 20
 
 var atStart = sync.OnceValue(processLimits)
 
@@ -122,8 +122,8 @@ func processLimits() (all []Limit) {
 		if err != nil || syscall.Getrlimit(l.resource, &r) != nil || r.Cur > 1<<62 {
 			continue
 		}
-		has := n*int64(os.Getpagesize()) - mapped()
-		all = append(all, Limit{max(int64(r.Cur)-has-moreThreads, minLimit), l.from})
+		has := n*int64(os.Getpagesize()) - mappedBytes()
+		all = append(all, Limit{max(int64(r.Cur)-has-threadReserve, minLimit), l.from})
 	}
 	return all
 }

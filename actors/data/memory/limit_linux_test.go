@@ -27,7 +27,7 @@ func TestCgroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 		"version 2, a group not visible": {v2, "/", "0::/../other\n", "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high"},
 		"none":                           {"22 1 8:1 / / rw - ext4 /dev/sda1 rw\n", "", "", ""},
 	} {
-		if got := groupFiles(strings.ReplaceAll(c.mounts, "%s", c.root), c.groups); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := cgroupFiles(strings.ReplaceAll(c.mounts, "%s", c.root), c.groups); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%s: got %q; want the cgroup files of the test case", name, got)
 		}
 	}
@@ -43,7 +43,7 @@ func TestCgroupLimit_ReadsHierarchicalLimitOfCgroupV1(t *testing.T) {
 		{"memory.max", "max\n", 0},
 		{"memory.max", "1048576\n", 1 << 20},
 	} {
-		if got, ok := groupLimit(c.name, c.text); got != c.want || ok != (c.want > 0) {
+		if got, ok := cgroupLimit(c.name, c.text); got != c.want || ok != (c.want > 0) {
 			t.Errorf("groupLimit(%s, %q) = %d, %v, want %d", c.name, c.text, got, ok, c.want)
 		}
 	}
@@ -51,13 +51,13 @@ func TestCgroupLimit_ReadsHierarchicalLimitOfCgroupV1(t *testing.T) {
 
 func TestApplyLimit_TakesTheLowerOfGOMEMLIMITAndTheSystemsLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
-	defer func(was int64) { requested = was }(requested)
+	defer func(was int64) { requestedLimit = was }(requestedLimit)
 	system := SystemLimit()
 	system.Bytes -= reserve(system.Bytes)
-	for limit, want := range map[int64]Limit{math.MaxInt64: system, 2 * system.Bytes: system, 123456789: {123456789, variable}} {
-		requested = limit
+	for limit, want := range map[int64]Limit{math.MaxInt64: system, 2 * system.Bytes: system, 123456789: {123456789, memLimitEnv}} {
+		requestedLimit = limit
 		debug.SetMemoryLimit(limit)
-		if got := ApplyLimit(); got != want || debug.SetMemoryLimit(-1) != want.Bytes || GoMemoryLimit() != want.Bytes {
+		if got := SetGoMemoryLimit(); got != want || debug.SetMemoryLimit(-1) != want.Bytes || GoMemoryLimit() != want.Bytes {
 			t.Errorf("GOMEMLIMIT=%d: Adopt() = %+v with Go's limit at %d, want %+v", limit, got, debug.SetMemoryLimit(-1), want)
 		}
 	}
@@ -86,7 +86,7 @@ func TestUsedPercent_FollowsTheMemoryLimit(t *testing.T) {
 func TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit(t *testing.T) {
 	runtime.GC()
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
-	debug.SetMemoryLimit(2 * held())
+	debug.SetMemoryLimit(2 * liveBytes())
 	if full, room := UsedPercent(), Headroom(); full >= RefusePercent || room == 0 {
 		t.Errorf("an empty server uses %d%% of %d bytes with a headroom of %d, want less than RefusePercent and some headroom", full, GoMemoryLimit(), room)
 	}

@@ -22,12 +22,12 @@ const closeBytesPerEphemeral = 250
 // maxEphemerals is the largest number of ephemerals that one session owns.
 var maxEphemerals atomic.Int64
 
-// SetMaxEphemerals records the largest number of ephemerals that one session owns.
-func SetMaxEphemerals(ephemerals int) { maxEphemerals.Store(int64(ephemerals)) }
+// ReserveForEphemerals records the largest number of ephemerals that one session owns.
+func ReserveForEphemerals(ephemerals int) { maxEphemerals.Store(int64(ephemerals)) }
 
 // UsedBytes estimates the memory that this process needs: the live heap, plus a reserve for temporary allocations.
 func UsedBytes() int64 {
-	lives := held()
+	lives := liveBytes()
 	return lives + max(lives/workShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(work, GoMemoryLimit()/100*maxWorkPercent)
 }
 
@@ -43,15 +43,15 @@ func Headroom() int64 {
 // GCCycles returns the number of completed garbage collections. UsedBytes reflects the heap as of the last one.
 func GCCycles() int64 { return read("/gc/cycles/total:gc-cycles")[0] }
 
-// held returns the live heap after the last garbage collection, plus stacks and runtime metadata.
-func held() int64 {
+// liveBytes returns the live heap after the last garbage collection, plus stacks and runtime metadata.
+func liveBytes() int64 {
 	s := read("/gc/heap/live:bytes", "/memory/classes/total:bytes", "/memory/classes/heap/objects:bytes", "/memory/classes/heap/unused:bytes",
 		"/memory/classes/heap/free:bytes", "/memory/classes/heap/released:bytes")
 	return s[0] + s[1] - s[2] - s[3] - s[4] - s[5]
 }
 
-// mapped returns the address space that the Go runtime has mapped.
-func mapped() int64 { return read("/memory/classes/total:bytes")[0] }
+// mappedBytes returns the address space that the Go runtime has mapped.
+func mappedBytes() int64 { return read("/memory/classes/total:bytes")[0] }
 
 func read(names ...string) []int64 {
 	samples, values := make([]metrics.Sample, len(names)), make([]int64, len(names))

@@ -10,7 +10,7 @@ import (
 func (t *Tree) save(c actor.Context) {
 	t.saving, t.records, t.bytes = true, 0, 0
 	t.o.Tree.BeginSnapshot()
-	c.Send(c.Self(), &slice{})
+	c.Send(c.Self(), &captureChunk{})
 }
 
 // onSave handles a SaveCheckpoint request. The reply is sent once a checkpoint contains everything applied so far.
@@ -20,7 +20,7 @@ func (t *Tree) onSave(c actor.Context) {
 		t.respond(c, &CheckpointSaved{now})
 		return
 	}
-	t.savers = append(t.savers, waiter{t.sender, now})
+	t.checkpointWaiters = append(t.checkpointWaiters, waiter{t.sender, now})
 	if !t.saving {
 		t.save(c)
 	}
@@ -29,11 +29,11 @@ func (t *Tree) onSave(c actor.Context) {
 // onSaved answers the SaveCheckpoint requests that the finished checkpoint covers, and starts another for those that
 // arrived after it began.
 func (t *Tree) onSaved(c actor.Context, at wire.Zxid) {
-	for len(t.savers) > 0 && t.savers[0].zxid <= at {
-		c.Send(t.savers[0].pid, &CheckpointSaved{at})
-		t.savers = t.savers[1:]
+	for len(t.checkpointWaiters) > 0 && t.checkpointWaiters[0].zxid <= at {
+		c.Send(t.checkpointWaiters[0].pid, &CheckpointSaved{at})
+		t.checkpointWaiters = t.checkpointWaiters[1:]
 	}
-	if len(t.savers) > 0 {
+	if len(t.checkpointWaiters) > 0 {
 		t.save(c)
 	}
 }

@@ -3,7 +3,7 @@
 // or follower actor.
 //
 //	role    --Commit, Attach, RefuseSession, Redirect, SessionMoved, AwaitZxid--> tree
-//	role    --FindExpiredNodes, ListSessions, DigestAt, SizeExpiryBatch--> tree
+//	role    --FindExpiredNodes, ListSessions, GetDigest, SizeExpiryBatch--> tree
 //	tree    --ExpiredNodes, SessionList, Digest, ExpiryBatch--> role
 //	session --Connect, Requests, SetAuth, CountAnswered, Detach--> tree
 //	tree    --ConnectResult, Attached, SessionGone, Redirect, Deliver--> session

@@ -30,7 +30,7 @@ func (t *Tree) onServers(c actor.Context, m *GetMembership) {
 	z, _ := t.o.Tree.Lookup(znode.ConfigPath)
 	list, version := t.o.Tree.Membership()
 	if list == "" {
-		version = znode.MembershipVersion(t.o.InitialConfigZnode)
+		version = znode.MembershipVersion(t.o.InitialConfigData)
 	}
 	t.respond(c, &MembershipInfo{list, version, znode.Permitted(*z.ACL, wire.PermWrite, m.Auth)})
 }

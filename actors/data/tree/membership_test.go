@@ -19,7 +19,7 @@ func TestTree_InitialMembershipVersionMatchesConfigZnode(t *testing.T) {
 	defer system.Shutdown()
 	for shown, want := range map[string]wire.Zxid{"": 0, "server.1=a:1:2\nversion=0": 0, "server.1=a:1:2\nversion=500000001": 0x500000001} {
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-			return New(Options{Tree: znode.New(), InitialConfigZnode: shown, Log: zerolog.Nop()})
+			return New(Options{Tree: znode.New(), InitialConfigData: shown, Log: zerolog.Nop()})
 		}))
 		answer, err := system.Root.RequestFuture(pid, &GetMembership{}, 10*time.Second).Result()
 		if m, ok := answer.(*MembershipInfo); err != nil || !ok || m.Membership != "" || m.Version != want {

@@ -24,7 +24,7 @@ func (t *Tree) inOrder(c actor.Context, l envelope) {
 		t.deferred = append(t.deferred, l)
 		return
 	}
-	if t.left = sliceWork; !t.receiveInOrder(c, &l) {
+	if t.chunkBudget = sliceWork; !t.receiveInOrder(c, &l) {
 		t.deferred = append(t.deferred, l)
 		c.Send(c.Self(), &resume{})
 	}
@@ -42,8 +42,8 @@ func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
 	t.inOrder(c, envelope{message: m})
 }
 
-// onQueued answers a batch of reads that had to wait in the queue of deferred messages.
-func (t *Tree) onQueued(m *responder.Requests) {
+// onDeferredReads answers a batch of reads that had to wait in the queue of deferred messages.
+func (t *Tree) onDeferredReads(m *responder.Requests) {
 	if t.queued[m.Conn]--; t.queued[m.Conn] == 0 {
 		delete(t.queued, m.Conn)
 	}
@@ -52,16 +52,16 @@ func (t *Tree) onQueued(m *responder.Requests) {
 
 // resume processes deferred messages until the work budget of one chunk is spent, and reschedules itself if any remain.
 func (t *Tree) resume(c actor.Context) {
-	t.left = sliceWork
-	for done := true; done && len(t.deferred) > 0 && t.left > 0; {
+	t.chunkBudget = sliceWork
+	for done := true; done && len(t.deferred) > 0 && t.chunkBudget > 0; {
 		done = t.receiveInOrder(c, &t.deferred[0])
-		t.insertTrials()
+		t.queueDryRuns()
 		if done {
 			t.flush(c)
 			t.deferred[0] = envelope{}
 			t.deferred = t.deferred[1:]
 		}
-		done = t.insertReads() || done
+		done = t.queueLongReads() || done
 	}
 	if len(t.deferred) > 0 {
 		c.Send(c.Self(), &resume{})
@@ -70,18 +70,18 @@ func (t *Tree) resume(c actor.Context) {
 	t.deferred = nil
 }
 
-// insertTrials queues the pending dry runs (local evaluations of large writes) directly behind the current message.
+// queueDryRuns queues the pending dry runs (local evaluations of large writes) directly behind the current message.
 // They must run before any later CountAnswered, because its count of answered requests has to include them.
-func (t *Tree) insertTrials() {
+func (t *Tree) queueDryRuns() {
 	for i, trial := range t.TakeDryRuns() {
 		t.deferred = slices.Insert(t.deferred, 1+i, envelope{message: trial})
 	}
 }
 
-// insertReads queues the pending long reads ahead of all deferred messages, including the rest of a Commit, because
+// queueLongReads queues the pending long reads ahead of all deferred messages, including the rest of a Commit, because
 // each must see the tree before the next record is applied. It reports whether there were any.
-func (t *Tree) insertReads() bool {
-	reads := t.LongReads()
+func (t *Tree) queueLongReads() bool {
+	reads := t.TakeLongReads()
 	for i, l := range reads {
 		t.deferred = slices.Insert(t.deferred, i, envelope{message: l})
 	}
@@ -92,32 +92,32 @@ func (t *Tree) insertReads() bool {
 func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 	if !t.InProgress() {
 		work := t.EstimateChanges(r)
-		t.left -= work
+		t.chunkBudget -= work
 		if work <= sliceWork || !t.CanApplyInChunks() {
 			return t.Apply(r), true
 		}
 		t.BeginChunkedApply(r, sliceWork)
 	}
-	t.left = 0
+	t.chunkBudget = 0
 	return t.RunNextChunk()
 }
 
-// onTrial runs the next chunk of a dry run, which evaluates a large write without applying it.
-func (t *Tree) onTrial(m responder.IncrementalDryRun) (done bool) {
+// runDryRunChunk runs the next chunk of a dry run, which evaluates a large write without applying it.
+func (t *Tree) runDryRunChunk(m responder.IncrementalDryRun) (done bool) {
 	if !t.InProgress() {
 		t.BeginDryRun(m, sliceWork)
 	}
-	t.left = 0
+	t.chunkBudget = 0
 	_, done = t.RunNextChunk()
 	return done
 }
 
-// onRead runs the next chunk of a read that visits many znodes, such as a recursive list.
-func (t *Tree) onRead(m responder.LongRead) (done bool) {
+// runLongReadChunk runs the next chunk of a read that visits many znodes, such as a recursive list.
+func (t *Tree) runLongReadChunk(m responder.LongRead) (done bool) {
 	if !t.InProgress() {
 		t.BeginRead(m, sliceWork)
 	}
-	t.left = 0
+	t.chunkBudget = 0
 	_, done = t.RunNextChunk()
 	return done
 }

@@ -50,7 +50,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 	}))
 	system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: 1}})
 	system.Root.Send(pid, &responder.Attach{Conn: 1, Session: 1, Generation: 1})
-	if _, ok := wait.For(t, got).(*responder.Attached); !ok {
+	if _, ok := wait.Receive(t, got).(*responder.Attached); !ok {
 		t.Fatal("the client is not attached")
 	}
 	before := zxid
@@ -62,7 +62,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 
 	reply := func(xid wire.Xid, z wire.Zxid) wire.Reply {
 		t.Helper()
-		m, ok := wait.For(t, got).(*responder.Deliver)
+		m, ok := wait.Receive(t, got).(*responder.Deliver)
 		if !ok || len(m.Replies) != 1 || m.Replies[0].Xid != xid || m.Replies[0].Zxid != z {
 			t.Fatalf("got %+v, want the reply to %d at %v", m, xid, z)
 		}
@@ -72,7 +72,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 		t.Errorf("read %d children while the ephemerals are being deleted, want all %d", n, ephemerals+1)
 	}
 	reply(7, before+2)
-	if p, ok := wait.For(t, got).(*responder.SessionList); !ok || len(p.Sessions) != 1 {
+	if p, ok := wait.Receive(t, got).(*responder.SessionList); !ok || len(p.Sessions) != 1 {
 		t.Errorf("got %+v; want one session", p)
 	}
 }
@@ -113,7 +113,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 		system.Root.Send(pid, &Commit{Records: []schema.Record{create(znodes + 1 + i)}})
 	}
 	for i := range 2 * lists {
-		if r := wait.For(t, replies); r.Xid != wire.Xid(i) || int(r.Zxid) != znodes+i/2 {
+		if r := wait.Receive(t, replies); r.Xid != wire.Xid(i) || int(r.Zxid) != znodes+i/2 {
 			t.Fatalf("reply %d has xid %d and shows %d writes, want xid %d and %d writes", i, r.Xid, int(r.Zxid)-znodes, i, i/2)
 		}
 	}
@@ -145,9 +145,9 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 	m.Ops = append(m.Ops, &wire.Check{Path: "/none", Version: -1})
 	var e wire.Encoder
 	e.EncodeRequest(m)
-	system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocal, Request: m, Body: e.Bytes()}}})
+	system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()}}})
 	system.Root.Send(pid, &responder.Requests{Conn: 2, Items: []responder.QueuedRequest{{Xid: 2, Request: &wire.GetData{Path: "/"}}}})
-	if first, second := wait.For(t, replies), wait.For(t, replies); first.Xid != 2 || second.Xid != 1 {
+	if first, second := wait.Receive(t, replies), wait.Receive(t, replies); first.Xid != 2 || second.Xid != 1 {
 		t.Errorf("got replies with xids %d and %d, want the read (2) before the dry run (1)", first.Xid, second.Xid)
 	}
 }
@@ -176,7 +176,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 		}
 		var e wire.Encoder
 		e.EncodeRequest(m)
-		return schema.Record{Zxid: zxid, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocal, Request: m, Body: e.Bytes()}
+		return schema.Record{Zxid: zxid, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()}
 	}
 	trial := large(0)
 	trial.Session, trial.Cxid = 1, 1
@@ -185,10 +185,10 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 		system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: trial}, Zxid: first + waits - 1})
 		system.Root.Send(pid, &Commit{Records: []schema.Record{large(first), large(first + 1), large(first + 2)}})
 		system.Root.Send(pid, &responder.CountAnswered{Conn: 1})
-		if m, ok := wait.For(t, got).(*responder.Deliver); !ok || m.AnsweredSyncs != 1 {
+		if m, ok := wait.Receive(t, got).(*responder.Deliver); !ok || m.AnsweredSyncs != 1 {
 			t.Fatalf("the dry run that waits for record %d is not answered first", waits)
 		}
-		if m, ok := wait.For(t, got).(*responder.AnsweredCount); !ok || m.Answered != uint64(waits) {
+		if m, ok := wait.Receive(t, got).(*responder.AnsweredCount); !ok || m.Answered != uint64(waits) {
 			t.Errorf("got %+v, want a count of %d answers", m, waits)
 		}
 	}

@@ -42,10 +42,10 @@ type (
 	// ListSessions asks for all sessions and this server's connections. Sent by the leader or follower; answered by
 	// SessionList.
 	ListSessions struct{}
-	// DigestAt requests the tree's digest as of Zxid, and is answered once that zxid is applied. Zxid 0 means the last
+	// GetDigest requests the tree's digest as of Zxid, and is answered once that zxid is applied. Zxid 0 means the last
 	// applied record. Sent by the leader or follower; answered by responder.Digest, or not at all if the digest is no
 	// longer retained.
-	DigestAt struct{ Zxid wire.Zxid }
+	GetDigest struct{ Zxid wire.Zxid }
 	// SaveCheckpoint requests a checkpoint of everything applied so far. Sent by the server; answered by
 	// CheckpointSaved once it is on disk.
 	SaveCheckpoint struct{}
@@ -81,7 +81,7 @@ type (
 
 // Messages that the tree sends to itself.
 type (
-	slice   struct{} // captures the next chunk of a checkpoint
-	resume  struct{} // resumes work that is done in chunks
-	reclaim struct{} // frees some watches of connections that have ended
+	captureChunk struct{} // captures the next chunk of a checkpoint
+	resume       struct{} // resumes work that is done in chunks
+	reclaim      struct{} // frees some watches of connections that have ended
 )

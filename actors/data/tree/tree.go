@@ -28,14 +28,14 @@ const sliceWork = 1500
 type Options struct {
 	Tree                  *znode.Tree
 	UncheckpointedRecords int // number of records in the tree that are not in the last checkpoint
-	Checkpoint            *actor.PID
+	CheckpointWriter      *actor.PID
 	CheckpointRecords     int // number of applied records that triggers a checkpoint
 	CheckpointBytes       int64
 	CheckpointNodes       int                // number of changed znodes that triggers a checkpoint; 0 for no limit
 	Flags                 schema.RecordFlags // settings that affect how records are applied, such as skipACL
 	Log                   zerolog.Logger
 	OnApplied             func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
-	InitialConfigZnode    string                            // data of /zookeeper/config while the tree has none; see responder.New
+	InitialConfigData     string                            // data of /zookeeper/config while the tree has none; see responder.New
 	ServingSince          int64                             // when this server began to serve, in Unix ms
 	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
 	ContainerAgeBase      int64                             // unused containers age from this time, in Unix ms
@@ -45,22 +45,22 @@ type Options struct {
 // Tree is the actor that owns this server's copy of the znodes.
 type Tree struct {
 	*responder.Responder
-	o         Options
-	sessions  map[watch.ConnID]*actor.PID // session actors of the connections
-	drains    []waiter                    // Drain requests whose zxid has not been applied, in order
-	savers    []waiter                    // SaveCheckpoint requests that no checkpoint covers yet, in order
-	records   int                         // number of records since the last checkpoint began
-	bytes     int64                       // total size of those records' bodies
-	saving    bool                        // a checkpoint is being captured or written
-	asked     *actor.PID                  // the actor that waits for the tree's digest at zxid askedAt, or nil
-	askedAt   wire.Zxid
-	sender    *actor.PID            // sender of the message that is being handled
-	deferred  []envelope            // messages deferred behind records that are being applied in chunks, in order
-	queued    map[watch.ConnID]int  // number of deferred Requests, by connection
-	left      int                   // how many more znode changes fit into the current chunk
-	admission *admission.Controller // detects contention between clients; nil before the first Commit
-	fanOut    supervise.Broadcast
-	largest   largest
+	o                 Options
+	sessions          map[watch.ConnID]*actor.PID // session actors of the connections
+	drains            []waiter                    // Drain requests whose zxid has not been applied, in order
+	checkpointWaiters []waiter                    // SaveCheckpoint requests that no checkpoint covers yet, in order
+	records           int                         // number of records since the last checkpoint began
+	bytes             int64                       // total size of those records' bodies
+	saving            bool                        // a checkpoint is being captured or written
+	digestWaiter      *actor.PID                  // the actor that waits for the tree's digest at zxid digestZxid, or nil
+	digestZxid        wire.Zxid
+	sender            *actor.PID            // sender of the message that is being handled
+	deferred          []envelope            // messages deferred behind records that are being applied in chunks, in order
+	queued            map[watch.ConnID]int  // number of deferred Requests, by connection
+	chunkBudget       int                   // how many more znode changes fit into the current chunk
+	admission         *admission.Controller // detects contention between clients; nil before the first Commit
+	fanOut            supervise.Broadcast
+	largest           largest
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -73,11 +73,11 @@ type waiter struct {
 
 // New returns the tree actor.
 func New(o Options) *Tree {
-	r := responder.New(o.Tree, o.Flags, o.InitialConfigZnode)
+	r := responder.New(o.Tree, o.Flags, o.InitialConfigData)
 	r.SetContainerAgeBase(o.ContainerAgeBase)
 	r.SetServingSince(o.ServingSince)
 	r.SetChunkSize(sliceWork)
-	r.SetKeeper(o.Keeper)
+	r.SetKeeperInfo(o.Keeper)
 	r.TrackApacheDigest(o.ApacheDigest)
 	return &Tree{Responder: r, o: o, sessions: make(map[watch.ConnID]*actor.PID), queued: make(map[watch.ConnID]int), records: o.UncheckpointedRecords}
 }
@@ -103,7 +103,7 @@ func (t *Tree) Receive(c actor.Context) {
 		}
 		t.sender = c.Sender()
 		t.onDescribe(c, m)
-	case *slice:
+	case *captureChunk:
 		t.takeSlice(c)
 	case *resume:
 		t.resume(c)
@@ -113,14 +113,14 @@ func (t *Tree) Receive(c actor.Context) {
 	case *actor.Started:
 		t.onStarted(c)
 	case *actor.Stopping:
-		t.Abandon()
+		t.AbortChunkedApply()
 	default:
 		t.inOrder(c, envelope{message: m, from: c.Sender()})
 	}
 	for _, trial := range t.TakeDryRuns() {
 		t.inOrder(c, envelope{message: trial})
 	}
-	if idle := len(t.deferred) == 0; t.insertReads() && idle {
+	if idle := len(t.deferred) == 0; t.queueLongReads() && idle {
 		c.Send(c.Self(), &resume{})
 	}
 	if !t.reclaiming && t.HasDroppedWatches() {
@@ -138,11 +138,11 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *Commit:
 		return t.onCommit(c, m, l)
 	case *responder.Requests:
-		t.onQueued(m)
+		t.onDeferredReads(m)
 	case responder.IncrementalDryRun:
-		return t.onTrial(m)
+		return t.runDryRunChunk(m)
 	case responder.LongRead:
-		return t.onRead(m)
+		return t.runLongReadChunk(m)
 	case *responder.AwaitZxid:
 		t.onReached(c, m)
 	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
@@ -151,7 +151,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 		// Pending Drain requests refer to zxids of the previous leader, and their senders know that it is gone.
 		t.drains = nil
 		t.respond(c, t.Sessions())
-	case *DigestAt:
+	case *GetDigest:
 		t.onDigestAt(c, m)
 	case *responder.FindExpiredNodes:
 		r := t.FindExpiredNodes(m)
@@ -189,9 +189,9 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		if t.admission == nil {
 			t.admission = admission.ControllerOf(c.ActorSystem())
 		}
-		t.admission.ObserveCommit(m.Records[n-1].Auth)
+		t.admission.ObserveReplicatedWrite(m.Records[n-1].Auth)
 	}
-	for ; l.applied < len(m.Records) && t.left > 0 && !t.HasDueLongReads(); l.applied++ {
+	for ; l.applied < len(m.Records) && t.chunkBudget > 0 && !t.HasPendingLongReads(); l.applied++ {
 		r := &m.Records[l.applied]
 		out, done := t.apply(r)
 		if !done {
@@ -202,7 +202,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 				Msg("bug: a transaction could not be applied; its client received SystemError")
 		}
 		t.bytes += int64(len(r.Body))
-		t.noteOwner(r)
+		t.trackLargestSession(r)
 	}
 	if n := l.applied - first; n > 0 {
 		t.onApplied(c, n)
@@ -216,31 +216,31 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 // onApplied answers the requests that waited for the applied records, and starts a checkpoint if one is due.
 func (t *Tree) onApplied(c actor.Context, records int) {
 	t.records += records
-	if t.asked != nil && t.o.Tree.AppliedZxid() >= t.askedAt {
-		t.sendDigest(c, t.asked, t.askedAt)
-		t.asked = nil
+	if t.digestWaiter != nil && t.o.Tree.AppliedZxid() >= t.digestZxid {
+		t.sendDigest(c, t.digestWaiter, t.digestZxid)
+		t.digestWaiter = nil
 	}
 	t.drain(c)
 	if t.o.OnApplied != nil {
 		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}
-	if !t.saving && !t.InProgress() && t.due() {
+	if !t.saving && !t.InProgress() && t.checkpointDue() {
 		t.save(c)
 	}
 }
 
-// due reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
+// checkpointDue reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
 // memory, and a few multis can change very many.
-func (t *Tree) due() bool {
+func (t *Tree) checkpointDue() bool {
 	return t.records >= t.o.CheckpointRecords || t.bytes >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
 }
 
 func (t *Tree) takeSlice(c actor.Context) {
 	if s := t.o.Tree.ContinueSnapshot(sliceNodes); s != nil {
-		c.Send(t.o.Checkpoint, &checkpoint.Save{Snapshot: s, ReplyTo: c.Self()})
+		c.Send(t.o.CheckpointWriter, &checkpoint.Save{Snapshot: s, ReplyTo: c.Self()})
 		return
 	}
-	c.Send(c.Self(), &slice{})
+	c.Send(c.Self(), &captureChunk{})
 }
 
 func (t *Tree) onDescribe(c actor.Context, m *GetStats) {
@@ -285,9 +285,9 @@ func (t *Tree) drain(c actor.Context) {
 	}
 }
 
-func (t *Tree) onDigestAt(c actor.Context, m *DigestAt) {
+func (t *Tree) onDigestAt(c actor.Context, m *GetDigest) {
 	if m.Zxid > t.o.Tree.AppliedZxid() {
-		t.asked, t.askedAt = t.sender, m.Zxid
+		t.digestWaiter, t.digestZxid = t.sender, m.Zxid
 		return
 	}
 	t.sendDigest(c, t.sender, m.Zxid)

@@ -27,7 +27,7 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 		behind int
 		due    bool
 	}{{89, false}, {90, true}} {
-		tree := New(Options{Tree: znode.New(), UncheckpointedRecords: c.behind, Checkpoint: saver, CheckpointRecords: 100, CheckpointBytes: 1 << 20,
+		tree := New(Options{Tree: znode.New(), UncheckpointedRecords: c.behind, CheckpointWriter: saver, CheckpointRecords: 100, CheckpointBytes: 1 << 20,
 			Log: zerolog.Nop()})
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree }))
 		system.Root.Send(pid, &Commit{Records: records})
@@ -58,7 +58,7 @@ func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 		for i := range 30 {
 			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, "-", i), ACL: wire.OpenACL})
 		}
-		if apply(1, m); tree.due() != due {
+		if apply(1, m); tree.checkpointDue() != due {
 			t.Errorf("after %d multis checkpoint due = %v, want the opposite", round+1, !due)
 		}
 	}

@@ -34,7 +34,7 @@ type (
 	}
 	// SetEpochHistory persists the history of the leaderships that wrote the log's records. Sent by the leader or
 	// follower; not answered.
-	SetEpochHistory struct{ History peermsg.History }
+	SetEpochHistory struct{ History peermsg.EpochHistory }
 	// ResetEpochs clears the current epoch of an empty log and marks the log as not intact, because another server has
 	// data that this one lacks. Sent by the peer actor between elections; not answered.
 	ResetEpochs struct{}
@@ -54,7 +54,7 @@ type (
 	// the leader; answered to the sender by Entries.
 	ReadEntries struct {
 		Peer   wire.ServerID
-		JoinID peermsg.JoinID
+		JoinID peermsg.JoinAttemptID
 		After  wire.Zxid
 	}
 	// Trim allows the log to remove entries below a zxid. Sent by the checkpoint writer.
@@ -74,16 +74,16 @@ type (
 		AcceptedEpoch, CurrentEpoch wire.Epoch
 		LastZxid                    wire.Zxid
 		EpochEnds                   []wire.Zxid // the last record of each epoch, newest first
-		History                     peermsg.History
+		History                     peermsg.EpochHistory
 		ClusterID                   string
 		LogIntact                   bool // the log has all records that this server has acknowledged
-		Imported                    bool // all data is imported, and no leader has served it yet
+		OnlyImportedData            bool // all data is imported, and no leader has served it yet
 		UnverifiedImport            bool // the imported tree may differ from another server's at the same zxid
 	}
 	// Entries is the reply to ReadEntries: the log entries that a learner lacks.
 	Entries struct {
 		Peer    wire.ServerID
-		JoinID  peermsg.JoinID
+		JoinID  peermsg.JoinAttemptID
 		Entries []schema.Entry
 		Trimmed bool  // the records were trimmed or are unreadable, so the learner needs a snapshot
 		Err     error // the read error, if the records are unreadable

@@ -22,17 +22,17 @@ type Disk interface {
 	SetAcceptedEpoch(wire.Epoch) error
 	EnterEpoch(e wire.Epoch, ensemble string) error
 	SetCurrentEpoch(wire.Epoch) error
-	History() peermsg.History
-	SetHistory(peermsg.History) error
+	EpochHistory() peermsg.EpochHistory
+	SetEpochHistory(peermsg.EpochHistory) error
 	ResetEpochs() error
 	TruncateAfter(wire.Zxid) error
 	Trim(below wire.Zxid) error
 	ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error)
-	EpochEnds(above wire.Zxid) ([]wire.Zxid, error)
+	LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error)
 	Epochs() (accepted, current wire.Epoch)
 	ClusterID() string
 	IsIntact() bool
-	Imported() (imported, unverified bool)
+	ImportStatus() (imported, unverified bool)
 	TrimmedZxid() wire.Zxid
 	End() wire.Zxid
 }
@@ -51,8 +51,8 @@ const (
 	maxSlowGroupBytes = 8 << 20
 )
 
-// keptQueue is the largest queue capacity that is reused between writes.
-const keptQueue = 1 << 12
+// maxReusedQueue is the largest queue capacity that is reused between writes.
+const maxReusedQueue = 1 << 12
 
 // Log is the actor that writes the WAL.
 type Log struct {
@@ -90,7 +90,7 @@ func (l *Log) Receive(c actor.Context) {
 		c.Send(m.ReplyTo, &CurrentEpochSet{m.Epoch})
 	case *SetEpochHistory:
 		l.write(c)
-		must(l.disk.SetHistory(m.History))
+		must(l.disk.SetEpochHistory(m.History))
 	case *ResetEpochs:
 		must(l.disk.ResetEpochs())
 	case *Truncate:
@@ -140,7 +140,7 @@ func (l *Log) write(c actor.Context) {
 	last := l.queue[len(l.queue)-1].Zxid
 	clear(l.queue)
 	l.bytes = 0
-	if l.queue = l.queue[:0]; cap(l.queue) > keptQueue {
+	if l.queue = l.queue[:0]; cap(l.queue) > maxReusedQueue {
 		l.queue = nil
 	}
 	c.Send(l.tell, &Durable{last})
@@ -155,15 +155,15 @@ func (l *Log) enter(m *SetCurrentEpoch) error {
 
 // position returns the log's last zxid, epochs and flags, as the reply to Flush.
 func (l *Log) position() *Flushed {
-	ends, err := l.disk.EpochEnds(0)
+	ends, err := l.disk.LastZxidPerEpoch(0)
 	must(err)
 	// The last trimmed record may be the last one of an older epoch. In that case, report it as that epoch's end,
 	// unless the list of epoch ends is at its size limit: the list would then seem to lack the epochs in between.
-	if low := l.disk.TrimmedZxid(); low > 0 && len(ends) < wal.MaxEpochEnds && (len(ends) == 0 || ends[len(ends)-1].Epoch() > low.Epoch()) {
+	if low := l.disk.TrimmedZxid(); low > 0 && len(ends) < wal.MaxListedEpochs && (len(ends) == 0 || ends[len(ends)-1].Epoch() > low.Epoch()) {
 		ends = append(ends, low)
 	}
-	f := &Flushed{LastZxid: l.disk.End(), EpochEnds: ends, History: l.disk.History(), ClusterID: l.disk.ClusterID(), LogIntact: l.disk.IsIntact()}
-	f.Imported, f.UnverifiedImport = l.disk.Imported()
+	f := &Flushed{LastZxid: l.disk.End(), EpochEnds: ends, History: l.disk.EpochHistory(), ClusterID: l.disk.ClusterID(), LogIntact: l.disk.IsIntact()}
+	f.OnlyImportedData, f.UnverifiedImport = l.disk.ImportStatus()
 	f.AcceptedEpoch, f.CurrentEpoch = l.disk.Epochs()
 	return f
 }
@@ -173,7 +173,7 @@ func (l *Log) onRead(c actor.Context, m *ReadEntries) {
 	l.busy.Go(func() {
 		entries, err := l.disk.ReadEntries(m.After+1, readBytes)
 		e := &Entries{Peer: m.Peer, JoinID: m.JoinID, Entries: entries, Trimmed: err != nil}
-		if err != nil && !errors.Is(err, persistence.ErrTrimmed) {
+		if err != nil && !errors.Is(err, persistence.ErrLogTrimmed) {
 			e.Err = fmt.Errorf("transaction log: %w", err)
 		}
 		root.Send(sender, e)

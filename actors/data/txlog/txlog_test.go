@@ -50,36 +50,36 @@ func (d *fakeDisk) order(z wire.Zxid) error {
 	return <-w.done
 }
 
-func (d *fakeDisk) SetAcceptedEpoch(e wire.Epoch) error      { return d.order(wire.Zxid(e)) }
-func (d *fakeDisk) SetCurrentEpoch(e wire.Epoch) error       { return d.order(wire.Zxid(e)) }
-func (d *fakeDisk) EnterEpoch(e wire.Epoch, _ string) error  { return d.order(wire.Zxid(e)) }
-func (d *fakeDisk) ResetEpochs() error                       { return d.order(0) }
-func (d *fakeDisk) TruncateAfter(z wire.Zxid) error          { return d.order(z) }
-func (d *fakeDisk) History() peermsg.History                 { return nil }
-func (d *fakeDisk) SetHistory(peermsg.History) error         { return d.order(0) }
-func (d *fakeDisk) EpochEnds(wire.Zxid) ([]wire.Zxid, error) { return []wire.Zxid{7}, nil }
-func (d *fakeDisk) Epochs() (accepted, current wire.Epoch)   { return 3, 2 }
-func (d *fakeDisk) ClusterID() string                        { return "e" }
-func (d *fakeDisk) IsIntact() bool                           { return true }
-func (d *fakeDisk) Imported() (imported, unverified bool)    { return false, false }
-func (d *fakeDisk) TrimmedZxid() wire.Zxid                   { return 3 }
-func (d *fakeDisk) End() wire.Zxid                           { return 7 }
+func (d *fakeDisk) SetAcceptedEpoch(e wire.Epoch) error             { return d.order(wire.Zxid(e)) }
+func (d *fakeDisk) SetCurrentEpoch(e wire.Epoch) error              { return d.order(wire.Zxid(e)) }
+func (d *fakeDisk) EnterEpoch(e wire.Epoch, _ string) error         { return d.order(wire.Zxid(e)) }
+func (d *fakeDisk) ResetEpochs() error                              { return d.order(0) }
+func (d *fakeDisk) TruncateAfter(z wire.Zxid) error                 { return d.order(z) }
+func (d *fakeDisk) EpochHistory() peermsg.EpochHistory              { return nil }
+func (d *fakeDisk) SetEpochHistory(peermsg.EpochHistory) error      { return d.order(0) }
+func (d *fakeDisk) LastZxidPerEpoch(wire.Zxid) ([]wire.Zxid, error) { return []wire.Zxid{7}, nil }
+func (d *fakeDisk) Epochs() (accepted, current wire.Epoch)          { return 3, 2 }
+func (d *fakeDisk) ClusterID() string                               { return "e" }
+func (d *fakeDisk) IsIntact() bool                                  { return true }
+func (d *fakeDisk) ImportStatus() (imported, unverified bool)       { return false, false }
+func (d *fakeDisk) TrimmedZxid() wire.Zxid                          { return 3 }
+func (d *fakeDisk) End() wire.Zxid                                  { return 7 }
 
 var errCorrupt = fmt.Errorf("block 7: %w", persistence.ErrDamaged)
 
 func (d *fakeDisk) ReadEntries(from wire.Zxid, _ int) ([]schema.Entry, error) {
 	switch {
 	case from < 4:
-		return nil, persistence.ErrTrimmed
+		return nil, persistence.ErrLogTrimmed
 	case from == 4:
 		return nil, errCorrupt
 	}
 	return []schema.Entry{{Zxid: from}}, nil
 }
 
-// bench is the actor under test, with a parent and a leader that record the messages
+// fixture is the actor under test, with a parent and a leader that record the messages
 // they get.
-type bench struct {
+type fixture struct {
 	*testing.T
 	disk   *fakeDisk
 	busy   *sync.WaitGroup
@@ -89,9 +89,9 @@ type bench struct {
 	told   chan any // messages that the log actor has sent to the leader or to its parent
 }
 
-func newBench(t *testing.T) *bench {
+func newBench(t *testing.T) *fixture {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
-	b := &bench{T: t, disk: &fakeDisk{make(chan write, 100), make(chan write, 100)}, busy: new(sync.WaitGroup), root: sys.Root,
+	b := &fixture{T: t, disk: &fakeDisk{make(chan write, 100), make(chan write, 100)}, busy: new(sync.WaitGroup), root: sys.Root,
 		told: make(chan any, 1000)}
 	spawned := make(chan *actor.PID, 1)
 	record := func(c actor.Context) {
@@ -109,7 +109,7 @@ func newBench(t *testing.T) *bench {
 		})
 	}))
 	b.leader = b.root.Spawn(actor.PropsFromFunc(record))
-	b.log = wait.For(t, spawned)
+	b.log = wait.Receive(t, spawned)
 	t.Cleanup(func() {
 		_ = b.root.StopFuture(parent).Wait() // fails only if the test has already failed
 		sys.Shutdown()
@@ -117,7 +117,7 @@ func newBench(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) append(committed wire.Zxid, zxids ...wire.Zxid) {
+func (b *fixture) append(committed wire.Zxid, zxids ...wire.Zxid) {
 	m := &Append{CommittedZxid: committed, ReplyTo: b.leader}
 	for _, z := range zxids {
 		m.Entries = append(m.Entries, schema.Entry{Zxid: z, Data: []byte{byte(z)}})
@@ -125,25 +125,25 @@ func (b *bench) append(committed wire.Zxid, zxids ...wire.Zxid) {
 	b.root.Send(b.log, m)
 }
 
-// handled waits until the actor has handled all messages so far.
-func (b *bench) handled() {
+// awaitHandled waits until the actor has handled all messages so far.
+func (b *fixture) awaitHandled() {
 	b.Helper()
 	// Send a no-op Trim. When it reaches the fake disk, all earlier messages have been handled.
 	b.root.Send(b.log, &Trim{Below: 1})
-	w := wait.For(b.T, b.disk.trims)
+	w := wait.Receive(b.T, b.disk.trims)
 	w.done <- nil
 }
 
-// durable checks that the next message to the leader is a Durable for the wanted zxid.
-func (b *bench) durable(want wire.Zxid) {
+// expectDurable checks that the next message to the leader is a Durable for the wanted zxid.
+func (b *fixture) expectDurable(want wire.Zxid) {
 	b.Helper()
-	if d, ok := wait.For(b.T, b.told).(*Durable); !ok || d.Zxid != want {
+	if d, ok := wait.Receive(b.T, b.told).(*Durable); !ok || d.Zxid != want {
 		b.Fatalf("the leader gets %+v, not that %v is durable", d, want)
 	}
 }
 
-// silent checks that the actor has sent and written nothing more.
-func (b *bench) silent() {
+// expectIdle checks that the actor has sent and written nothing more.
+func (b *fixture) expectIdle() {
 	b.Helper()
 	if len(b.told) != 0 || len(b.disk.writes) != 0 {
 		b.Fatalf("got %d more messages and %d more writes, want none", len(b.told), len(b.disk.writes))
@@ -168,61 +168,61 @@ func TestLog_LoneAppendIsWrittenImmediately(t *testing.T) {
 	b := newBench(t)
 	for z := wire.Zxid(1); z <= 3; z++ {
 		b.append(z-1, z)
-		w := wait.For(t, b.disk.writes)
+		w := wait.Receive(t, b.disk.writes)
 		w.check(t, z-1, z)
-		b.silent() // the leader is not told before the write is done
+		b.expectIdle() // the leader is not told before the write is done
 		w.done <- nil
-		b.durable(z)
+		b.expectDurable(z)
 	}
-	b.handled()
-	b.silent()
+	b.awaitHandled()
+	b.expectIdle()
 }
 
 // TestLog_GroupsAppendsThatArriveDuringAWrite: Appends that come during a write go together into the next one.
 func TestLog_GroupsAppendsThatArriveDuringAWrite(t *testing.T) {
 	b := newBench(t)
 	b.append(0, 1)
-	first := wait.For(t, b.disk.writes)
+	first := wait.Receive(t, b.disk.writes)
 	b.append(0, 2, 3)
 	b.append(1, 4)
 	b.append(2, 5, 6, 7)
-	b.silent()
+	b.expectIdle()
 	first.done <- nil
-	b.durable(1)
-	second := wait.For(t, b.disk.writes)
+	b.expectDurable(1)
+	second := wait.Receive(t, b.disk.writes)
 	second.check(t, 2, 2, 3, 4, 5, 6, 7)
 	b.append(7, 8) // arrives while the second write is in progress
-	b.silent()
+	b.expectIdle()
 	second.done <- nil
-	b.durable(7)
-	third := wait.For(t, b.disk.writes)
+	b.expectDurable(7)
+	third := wait.Receive(t, b.disk.writes)
 	third.check(t, 7, 8)
 	third.done <- nil
-	b.durable(8)
-	b.handled()
-	b.silent()
+	b.expectDurable(8)
+	b.awaitHandled()
+	b.expectIdle()
 }
 
 // TestLog_LargeWritesAreSplit: there are several writes for many bytes, so that the first records can be applied early.
 func TestLog_LargeWritesAreSplit(t *testing.T) {
 	b := newBench(t)
 	b.append(0, 1)
-	first := wait.For(t, b.disk.writes)
+	first := wait.Receive(t, b.disk.writes)
 	for z := wire.Zxid(2); z <= 6; z++ {
 		b.root.Send(b.log, &Append{Entries: []schema.Entry{{Zxid: z, Data: make([]byte, maxGroupBytes/2)}}, ReplyTo: b.leader})
 	}
 	first.done <- nil
-	b.durable(1)
+	b.expectDurable(1)
 	for _, last := range []wire.Zxid{3, 5, 6} {
-		w := wait.For(t, b.disk.writes)
+		w := wait.Receive(t, b.disk.writes)
 		if z := w.entries[len(w.entries)-1].Zxid; z != last {
 			t.Fatalf("one write has %d entries up to zxid %v, want up to %v", len(w.entries), z, last)
 		}
 		w.done <- nil
-		b.durable(last)
+		b.expectDurable(last)
 	}
-	b.handled()
-	b.silent()
+	b.awaitHandled()
+	b.expectIdle()
 }
 
 // TestLog_WritesEveryEntryOnceInOrder: all entries are written once and in order, whenever their Appends come.
@@ -242,7 +242,7 @@ func TestLog_WritesEveryEntryOnceInOrder(t *testing.T) {
 	}()
 	next := wire.Zxid(1)
 	for next <= last {
-		w := wait.For(t, b.disk.writes)
+		w := wait.Receive(t, b.disk.writes)
 		for _, e := range w.entries {
 			if e.Zxid != next || e.Data[0] != byte(next) {
 				t.Fatalf("written zxid = %v, want %v with matching data", e.Zxid, next)
@@ -253,10 +253,10 @@ func TestLog_WritesEveryEntryOnceInOrder(t *testing.T) {
 			t.Fatal("a second disk write started while the first was in progress")
 		}
 		w.done <- nil
-		b.durable(next - 1)
+		b.expectDurable(next - 1)
 	}
-	b.handled()
-	b.silent()
+	b.awaitHandled()
+	b.expectIdle()
 }
 
 var errDisk = errors.New("input/output error")
@@ -266,10 +266,10 @@ var errDisk = errors.New("input/output error")
 func TestLog_FailedWriteStopsTheActor(t *testing.T) {
 	b := newBench(t)
 	b.append(0, 1)
-	w := wait.For(t, b.disk.writes)
+	w := wait.Receive(t, b.disk.writes)
 	b.append(0, 2)
 	w.done <- errDisk
-	f, ok := wait.For(t, b.told).(*supervise.ChildFailed)
+	f, ok := wait.Receive(t, b.told).(*supervise.ChildFailed)
 	if err, isErr := f.Reason.(error); !ok || f.Child.Id != b.log.Id || !isErr || !errors.Is(err, errDisk) {
 		t.Fatalf("parent got %+v, want the log actor's failure with the disk error", f)
 	}
@@ -279,7 +279,7 @@ func TestLog_FailedWriteStopsTheActor(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.busy.Wait()
-	b.silent()
+	b.expectIdle()
 	if len(b.disk.trims) != 0 {
 		t.Error("the log is trimmed after the failure")
 	}
@@ -288,9 +288,9 @@ func TestLog_FailedWriteStopsTheActor(t *testing.T) {
 func TestLog_FailedTrimStopsTheActor(t *testing.T) {
 	b := newBench(t)
 	b.root.Send(b.log, &Trim{Below: 5})
-	w := wait.For(t, b.disk.trims)
+	w := wait.Receive(t, b.disk.trims)
 	w.done <- errDisk
-	if f, ok := wait.For(t, b.told).(*supervise.ChildFailed); !ok {
+	if f, ok := wait.Receive(t, b.told).(*supervise.ChildFailed); !ok {
 		t.Fatalf("told %+v; want ok", f)
 	}
 }
@@ -300,19 +300,19 @@ func TestLog_FailedTrimStopsTheActor(t *testing.T) {
 func TestLog_TrimRunsConcurrentlyWithWrites(t *testing.T) {
 	b := newBench(t)
 	b.root.Send(b.log, &Trim{Below: 10})
-	trim := wait.For(t, b.disk.trims)
+	trim := wait.Receive(t, b.disk.trims)
 	b.append(0, 1)
-	w := wait.For(t, b.disk.writes)
+	w := wait.Receive(t, b.disk.writes)
 	for _, below := range []wire.Zxid{20, 40, 30} {
 		b.root.Send(b.log, &Trim{Below: below})
 	}
 	w.done <- nil
-	b.durable(1)
+	b.expectDurable(1)
 	if trim.order != 10 || len(b.disk.trims) != 0 {
 		t.Fatalf("trimmed below %v, want 10; %d more trims are pending", trim.order, len(b.disk.trims))
 	}
 	trim.done <- nil
-	if trim = wait.For(t, b.disk.trims); trim.order != 40 {
+	if trim = wait.Receive(t, b.disk.trims); trim.order != 40 {
 		t.Errorf("second trim below %v, want 40", trim.order)
 	}
 	trim.done <- nil
@@ -323,15 +323,15 @@ func TestLog_TrimRunsConcurrentlyWithWrites(t *testing.T) {
 func TestLog_FinishesWriteBeforeStopping(t *testing.T) {
 	b := newBench(t)
 	b.append(0, 1)
-	w := wait.For(t, b.disk.writes)
+	w := wait.Receive(t, b.disk.writes)
 	stopped := b.root.StopFuture(b.log)
 	b.append(0, 2)
 	w.done <- nil
 	if err := stopped.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	b.durable(1)
-	b.silent()
+	b.expectDurable(1)
+	b.expectIdle()
 }
 
 // TestLog_ExecutesMessagesInOrder: SetAcceptedEpoch, Truncate, SetCurrentEpoch and Flush keep their order relative to
@@ -346,7 +346,7 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 		return es
 	}
 	send(&Append{Entries: entries(1), ReplyTo: b.leader})
-	first := wait.For(t, b.disk.writes)
+	first := wait.Receive(t, b.disk.writes)
 	send(&Append{Entries: entries(2), ReplyTo: b.leader})
 	send(&SetAcceptedEpoch{Epoch: 9, ReplyTo: b.leader})
 	send(&Append{Entries: entries(3, 4), ReplyTo: b.leader})
@@ -362,34 +362,34 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 		told  any
 	}{{2, 1, 0, &Durable{2}}, {0, 0, 9, &AcceptedEpochSet{9}}, {3, 2, 0, &Durable{4}}, {0, 0, 3, nil}, {4, 1, 0, &Durable{4}}, {0, 0, 9, &CurrentEpochSet{9}}} {
 		if want.first == 2 {
-			if d := wait.For(t, b.told).(*Durable); d.Zxid != 1 {
+			if d := wait.Receive(t, b.told).(*Durable); d.Zxid != 1 {
 				t.Fatalf("got %+v, want zxid 1 to be durable", d)
 			}
 		}
-		w := wait.For(t, b.disk.writes)
+		w := wait.Receive(t, b.disk.writes)
 		if len(w.entries) != want.n || w.order != want.order || want.n > 0 && w.entries[0].Zxid != want.first {
 			t.Fatalf("%+v is written, want %+v", w, want)
 		}
 		w.done <- nil
 		if want.told != nil {
-			if got := wait.For(t, b.told); !reflect.DeepEqual(got, want.told) {
+			if got := wait.Receive(t, b.told); !reflect.DeepEqual(got, want.told) {
 				t.Fatalf("told %+v, want %+v", got, want.told)
 			}
 		}
 	}
-	if f := wait.For(t, b.told).(*Flushed); f.LastZxid != 7 || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || !f.LogIntact || f.ClusterID != "e" || len(f.EpochEnds) != 1 {
+	if f := wait.Receive(t, b.told).(*Flushed); f.LastZxid != 7 || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || !f.LogIntact || f.ClusterID != "e" || len(f.EpochEnds) != 1 {
 		t.Errorf("got %+v, want an intact log of cluster e up to zxid 7, with accepted epoch 3, current epoch 2 and one epoch end", f)
 	}
 	send(&ReadEntries{Peer: 2, JoinID: 5, After: 2})
-	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.JoinID != 5 {
+	if e := wait.Receive(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.JoinID != 5 {
 		t.Errorf("got %+v, want Trimmed without an error, for peer 2 and join 5", e)
 	}
 	send(&ReadEntries{Peer: 2, JoinID: 5, After: 3}) // this read fails, which must not stop the actor
-	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || !errors.Is(e.Err, persistence.ErrDamaged) {
+	if e := wait.Receive(t, b.told).(*Entries); !e.Trimmed || !errors.Is(e.Err, persistence.ErrDamaged) {
 		t.Errorf("got %+v, want Trimmed with ErrDamaged", e)
 	}
 	send(&ReadEntries{Peer: 2, JoinID: 5, After: 6})
-	if e := wait.For(t, b.told).(*Entries); e.Trimmed || len(e.Entries) != 1 || e.Entries[0].Zxid != 7 {
+	if e := wait.Receive(t, b.told).(*Entries); e.Trimmed || len(e.Entries) != 1 || e.Entries[0].Zxid != 7 {
 		t.Errorf("got %+v, want only the entry with zxid 7", e)
 	}
 }
@@ -398,8 +398,8 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 type manyEpochs struct{ fakeDisk }
 
 func (*manyEpochs) TrimmedZxid() wire.Zxid { return wire.MakeZxid(1, 5) }
-func (*manyEpochs) EpochEnds(wire.Zxid) (ends []wire.Zxid, err error) {
-	for e := range wire.Epoch(wal.MaxEpochEnds) {
+func (*manyEpochs) LastZxidPerEpoch(wire.Zxid) (ends []wire.Zxid, err error) {
+	for e := range wire.Epoch(wal.MaxListedEpochs) {
 		ends = append(ends, wire.MakeZxid(100-e, 1))
 	}
 	return ends, nil
@@ -421,9 +421,9 @@ func TestLog_BarrierWaitsForEarlierAppends(t *testing.T) {
 	b := newBench(t)
 	b.append(0, 1)
 	b.root.Send(b.log, &Barrier{To: b.leader, Message: "passed"})
-	wait.For(t, b.disk.writes).done <- nil
-	b.durable(1)
-	if got := wait.For(t, b.told); got != "passed" {
+	wait.Receive(t, b.disk.writes).done <- nil
+	b.expectDurable(1)
+	if got := wait.Receive(t, b.told); got != "passed" {
 		t.Errorf("got %v, want the barrier's message", got)
 	}
 }

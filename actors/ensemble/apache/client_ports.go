@@ -25,12 +25,12 @@ const recentWriteWindow = time.Minute
 
 // clientActivity is the most recent client write seen at a server of the old ZooKeeper ensemble.
 type clientActivity struct {
-	apache.ForeignWrite
+	apache.OldClientWrite
 	at time.Time // when this server saw the write
 }
 
 // record stores a client write with the current time, unless it is the one already stored.
-func (s *clientActivity) record(o apache.ForeignWrite) {
+func (s *clientActivity) record(o apache.OldClientWrite) {
 	if o.Zxid != s.Zxid {
 		*s = clientActivity{o, time.Now()}
 	}
@@ -44,7 +44,7 @@ func (s *clientActivity) openPortReason(epoch wire.Epoch) string {
 		return ""
 	}
 	return fmt.Sprintf("clients still write to the old servers: %v; close the remaining client port, and try again "+
-		"(if it is already closed, wait a minute)", s.ForeignWrite)
+		"(if it is already closed, wait a minute)", s.OldClientWrite)
 }
 
 // verifyOldClientPortsClosed returns an error if an old ZooKeeper server still accepts clients, or if the operator has

@@ -12,8 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// answers starts a fake server on a free port that replies to srvr with the given text.
-func answers(t *testing.T, text string) int {
+// fakeSrvr starts a fake server on a free port that replies to srvr with the given text.
+func fakeSrvr(t *testing.T, text string) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -38,7 +38,7 @@ func answers(t *testing.T, text string) int {
 // TestTakeover_RefusedWhileOldClientPortIsOpen: the old ensemble's membership reveals addresses that the operator has
 // forgotten.
 func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
-	old, own := answers(t, "Zookeeper version: 3.9.6-abc\nMode: follower\n"), answers(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: observer\n")
+	old, own := fakeSrvr(t, "Zookeeper version: 3.9.6-abc\nMode: follower\n"), fakeSrvr(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: observer\n")
 	l, err := net.Listen("tcp", "127.0.0.1:0") // reserve a port, which refuses connections once the listener is closed
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestOldServerClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
 	if s.openPortReason(0) != "" {
 		t.Error("the takeover is refused although no client activity was seen")
 	}
-	s.record(apache.ForeignWrite{Zxid: wire.MakeZxid(2, 1), Session: 1 << 56})
+	s.record(apache.OldClientWrite{Zxid: wire.MakeZxid(2, 1), Session: 1 << 56})
 	if why := s.openPortReason(2); !strings.Contains(why, "server 1") {
 		t.Errorf("got %q, want a text with \"server 1\"", why)
 	}
@@ -94,7 +94,7 @@ func TestOldServerClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
 		t.Error("the takeover is refused for client activity in an earlier epoch")
 	}
 	s.at = s.at.Add(-recentWriteWindow - time.Second)
-	s.record(s.ForeignWrite)
+	s.record(s.OldClientWrite)
 	if s.openPortReason(2) != "" {
 		t.Error("the takeover is refused for client activity older than recentWriteWindow")
 	}

@@ -27,24 +27,24 @@ const (
 type cutover struct {
 	ended             chan<- answer // receives the result of the takeover in progress; nil if there is none
 	reconfigure       bool
-	until             time.Time      // deadline for retrying the takeover
+	deadline          time.Time      // deadline for retrying the takeover
 	sent              bool           // the old ensemble was asked to hand over, and may have done so
-	votes             bool           // this server follows the old leader with a vote, and not as an observer
+	isVoter           bool           // this server follows the old leader with a vote, and not as an observer
 	rejoining         bool           // the server is rejoining as a voter; clients wait without being disconnected
 	oldClientActivity clientActivity // the latest client activity seen at the old servers
-	cut               wire.Zxid      // the last transaction of the old ensemble, once it has handed over
+	cutoverZxid       wire.Zxid      // the last transaction of the old ensemble, once it has handed over
 }
 
-// onHandOver begins a takeover, if this server has applied all writes of the old ensemble.
-func (f *Follower) onHandOver(c actor.Context, m *StartTakeover) {
+// onStartTakeover begins a takeover, if this server has applied all writes of the old ensemble.
+func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 	compared, differs := f.o.OldEnsemble.digestChecker.result()
 	why := ""
 	switch {
-	case f.over:
-		m.Result <- answer{Zxid: f.cut}
+	case f.cutoverDone:
+		m.Result <- answer{Zxid: f.cutoverZxid}
 		return
 	case m.Resumed:
-		f.ended, f.cutover.reconfigure, f.until, f.sent = m.Result, m.Reconfigure, m.Deadline, true
+		f.ended, f.cutover.reconfigure, f.deadline, f.sent = m.Result, m.Reconfigure, m.Deadline, true
 		f.resolveOutcome(c)
 		return
 	case f.leaderConn == nil || !f.serving:
@@ -58,9 +58,9 @@ func (f *Follower) onHandOver(c actor.Context, m *StartTakeover) {
 		m.Result <- answer{FailureReason: why}
 		return
 	}
-	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.Applied()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.AppliedZxid()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
 		Msg("takeover requested; checking that this server is up to date with the old ensemble")
-	f.ended, f.cutover.reconfigure, f.until, f.sent = m.Result, m.Reconfigure, m.Deadline, false
+	f.ended, f.cutover.reconfigure, f.deadline, f.sent = m.Result, m.Reconfigure, m.Deadline, false
 	f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 }
 
@@ -80,12 +80,12 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on either", behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
 		f.since = time.Now()
-		f.step(c, apache.CreateMarker{MarkerKind: apache.Vote})
+		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerBecomeVoter})
 	case open != "":
 		f.refuse(open)
 	default:
 		f.sent = true
-		f.step(c, apache.CreateMarker{MarkerKind: apache.MarkerCutover})
+		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerCutover})
 	}
 }
 
@@ -99,9 +99,9 @@ func (f *Follower) resolveOutcome(c actor.Context) {
 
 func (f *Follower) onOutcomeKnown(c actor.Context) {
 	switch {
-	case !f.sent || f.over:
+	case !f.sent || f.cutoverDone:
 	// Rejoining as a voter needed a new snapshot, which interrupted the takeover, so retry it.
-	case f.cutover.reconfigure && time.Now().Before(f.until):
+	case f.cutover.reconfigure && time.Now().Before(f.deadline):
 		f.sent = false
 		f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 	default:
@@ -118,7 +118,7 @@ func (f *Follower) onWithdraw() {
 // rejoinAsVoter disconnects from the leader, and joins it again as a voting follower.
 func (f *Follower) rejoinAsVoter(c actor.Context) {
 	f.disconnect()
-	f.votes, f.since = true, time.Now()
+	f.isVoter, f.since = true, time.Now()
 	c.Request(f.o.Log, &txlog.Flush{})
 	self, root, since := c.Self(), c.ActorSystem().Root, f.since
 	time.AfterFunc(rejoinGrace, func() { root.Send(self, &rejoinTimeout{since}) })
@@ -127,7 +127,7 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 // onRejoinTimeout tells clients that there is no leader, because this server has not managed to reconnect to the old
 // ZooKeeper leader as a voter in time.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
-	if f.rejoining && f.leaderConn == nil && !f.over && m.since.Equal(f.since) {
+	if f.rejoining && f.leaderConn == nil && !f.cutoverDone && m.since.Equal(f.since) {
 		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("the leader of the old ensemble did not accept this server as a follower again; clients wait for the next leader")
 		f.suspend(c)
 	}
@@ -136,10 +136,10 @@ func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 // onRejoined forwards the client requests that were buffered while this server reconnected to the old ZooKeeper leader
 // as a voter.
 func (f *Follower) onRejoined(c actor.Context) {
-	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
 		Msg("this server acknowledges the old ensemble's writes now, so that a reconfiguration can make it a voter")
-	held := f.held
-	f.rejoining, f.held = false, nil
+	held := f.buffered
+	f.rejoining, f.buffered = false, nil
 	for _, m := range held {
 		f.forward(c, m)
 	}

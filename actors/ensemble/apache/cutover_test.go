@@ -24,11 +24,11 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 	role := "observer"
 	f := New(Options{OldEnsemble: NewOldEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), SetRole: func(mode string) { role = mode }})
 	f.rejoining, f.serving = true, true
-	f.held = []any{"a request"}
+	f.buffered = []any{"a request"}
 	child := actor.PropsFromFunc(func(c actor.Context) {
 		if m, ok := c.Message().(*rejoinTimeout); ok {
 			f.onRejoinTimeout(c, m)
-			c.Send(c.Parent(), len(f.held))
+			c.Send(c.Parent(), len(f.buffered))
 		}
 	})
 	root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
@@ -64,16 +64,16 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 // reports in *role.
 func rejoining(role *string) *Follower {
 	f := New(Options{OldEnsemble: NewOldEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), SetRole: func(mode string) { *role = mode }})
-	f.rejoining, f.votes = true, true
+	f.rejoining, f.isVoter = true, true
 	return f
 }
 
-// mute is an actor context that discards all sent messages.
-type mute struct{ actor.Context }
+// discardContext is an actor context that discards all sent messages.
+type discardContext struct{ actor.Context }
 
-func (mute) Self() *actor.PID     { return nil }
-func (mute) Parent() *actor.PID   { return nil }
-func (mute) Send(*actor.PID, any) {}
+func (discardContext) Self() *actor.PID     { return nil }
+func (discardContext) Parent() *actor.PID   { return nil }
+func (discardContext) Send(*actor.PID, any) {}
 
 // TestFollower_IgnoresRejoinTimeoutAfterCutover: the cutover happens while this server rejoins the old ensemble. The
 // server keeps serving in the new ensemble.
@@ -81,8 +81,8 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 	role := "leader"
 	f := rejoining(&role)
 	f.serving = true
-	f.onCutover(mute{}, apache.Cutover{Zxid: 7})
-	f.onRejoinTimeout(mute{}, &rejoinTimeout{f.since})
+	f.onCutover(discardContext{}, apache.Cutover{Zxid: 7})
+	f.onRejoinTimeout(discardContext{}, &rejoinTimeout{f.since})
 	if role != "leader" {
 		t.Errorf("mode = %q, want leader", role)
 	}
@@ -99,9 +99,9 @@ func TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing(t *test
 	for _, kind := range []peermsg.PacketKind{peermsg.PacketLeaderInfo, peermsg.PacketDiff, peermsg.PacketNewLeader, peermsg.PacketUpToDate} {
 		f.learner.Step(apache.Received{Packet: &peermsg.Packet{Kind: kind}})
 	}
-	f.onEpochAccepted(mute{})
-	f.forward(mute{}, &sessions.Touch{Session: 1})
-	if role != "observer" || len(f.held) > 0 {
-		t.Errorf("mode = %q with %d buffered requests, want observer and none", role, len(f.held))
+	f.onEpochAccepted(discardContext{})
+	f.forward(discardContext{}, &sessions.Touch{Session: 1})
+	if role != "observer" || len(f.buffered) > 0 {
+		t.Errorf("mode = %q with %d buffered requests, want observer and none", role, len(f.buffered))
 	}
 }

@@ -45,7 +45,7 @@ func electionAddresses(list string) (addresses []string) {
 func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 	for votes && e.ElectionAddresses == nil && ctx.Err() == nil {
 		addresses := electionAddresses(e.list.Load())
-		err := e.PersistVoting(addresses)
+		err := e.PersistElectionAddresses(addresses)
 		if err == nil {
 			e.ElectionAddresses = addresses
 			return
@@ -86,9 +86,9 @@ func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 	return p
 }
 
-// handedOver reports whether an old server's membership consists only of new servers, which means that the cutover has
+// isCutoverMembership reports whether an old server's membership consists only of new servers, which means that the cutover has
 // happened: a server activates a membership only once it is committed.
-func handedOver(list string, successors []wire.ServerID) bool {
+func isCutoverMembership(list string, successors []wire.ServerID) bool {
 	l, err := serverlist.Parse(list)
 	return err == nil && len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return !slices.Contains(successors, s.ID) })
 }
@@ -122,7 +122,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 		if err != nil {
 			return err
 		}
-		if handedOver(list, p.NewServerIDs) {
+		if isCutoverMembership(list, p.NewServerIDs) {
 			p.over.Store(true)
 		}
 		if state != looking {
@@ -140,21 +140,21 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 
 // send sends this server's vote. A write error is ignored, because the next read fails too.
 func (p *election) send(conn net.Conn) {
-	v := p.ballot.Vote()
+	v := p.ballot.CurrentVote()
 	var e wire.Encoder
 	e.Int32(voteSize)
 	e.Int32(looking)
 	e.Int64(v.Leader)
 	e.Int64(int64(v.Zxid))
-	e.Int64(v.Round)
-	e.Int64(v.Epoch)
+	e.Int64(v.ElectionEpoch)
+	e.Int64(v.PeerEpoch)
 	e.Int32(1) // notification version 1, which has no membership
 	_ = conn.SetWriteDeadline(time.Now().Add(dialTimeout))
 	_, _ = conn.Write(e.Bytes())
 }
 
 // readVote reads a server's notification: its state, its vote and its active membership.
-func readVote(conn net.Conn) (state int32, v apache.Candidate, list string, err error) {
+func readVote(conn net.Conn) (state int32, v apache.ElectionVote, list string, err error) {
 	head := make([]byte, 4)
 	if _, err := io.ReadFull(conn, head); err != nil {
 		return 0, v, "", err
@@ -169,7 +169,7 @@ func readVote(conn net.Conn) (state int32, v apache.Candidate, list string, err 
 	}
 	d := wire.NewDecoder(b)
 	state = d.Int32()
-	v = apache.Candidate{Leader: d.Int64(), Zxid: wire.Zxid(d.Int64()), Round: d.Int64(), Epoch: d.Int64()}
+	v = apache.ElectionVote{Leader: d.Int64(), Zxid: wire.Zxid(d.Int64()), ElectionEpoch: d.Int64(), PeerEpoch: d.Int64()}
 	if d.Int32() > 1 {
 		list = d.String()
 	}

@@ -46,7 +46,7 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 			if err != nil {
 				return
 			}
-			if got <- v.Leader; v.Round > 0 {
+			if got <- v.Leader; v.ElectionEpoch > 0 {
 				continue
 			}
 			var e wire.Encoder

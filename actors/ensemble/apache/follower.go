@@ -43,7 +43,7 @@ type Follower struct {
 	packer     *schema.Packer
 	unlogged   []wire.Zxid // zxids that are not durable yet; each holds a slot of the backpressure semaphore
 	entries    []schema.Entry
-	upTo       wire.Zxid // the commit point to store with the next append to the log
+	committed  wire.Zxid // the commit point to store with the next append to the log
 	records    []schema.Record
 	serving    bool
 	since      time.Time
@@ -51,14 +51,14 @@ type Follower struct {
 	stop       context.CancelFunc // ends the search for a leader
 	position   *txlog.Flushed     // the log's last zxid and epochs, while searching for a leader
 	cutover
-	over    bool       // the cutover has happened: the old ZooKeeper ensemble no longer orders writes
-	newRole *actor.PID // this server's leader or follower in its own ensemble; nil until it has one
-	held    []any      // client requests buffered until there is a leader, old or new, to forward them to
+	cutoverDone bool       // the cutover has happened: the old ZooKeeper ensemble no longer orders writes
+	newRole     *actor.PID // this server's leader or follower in its own ensemble; nil until it has one
+	buffered    []any      // client requests buffered until there is a leader, old or new, to forward them to
 }
 
 // New returns a Follower actor.
 func New(o Options) *Follower {
-	return &Follower{o: o, packer: schema.NewPacker(), since: time.Now(), stop: func() {}, cutover: cutover{votes: o.WasVoter}}
+	return &Follower{o: o, packer: schema.NewPacker(), since: time.Now(), stop: func() {}, cutover: cutover{isVoter: o.WasVoter}}
 }
 
 // Receive implements actor.Actor.
@@ -75,7 +75,7 @@ func (f *Follower) Receive(c actor.Context) {
 	case *tree.GetStats:
 		c.Forward(f.o.Tree)
 	case *StartTakeover:
-		f.onHandOver(c, m)
+		f.onStartTakeover(c, m)
 	case *caughtUp:
 		f.onCaughtUp(c, m)
 	case *outcomeKnown:
@@ -160,9 +160,9 @@ func (f *Follower) step(c actor.Context, e apache.Event) {
 	for _, x := range f.learner.Step(e) {
 		f.perform(c, x)
 	}
-	f.oldClientActivity.record(f.learner.ForeignWrite())
+	f.oldClientActivity.record(f.learner.OldClientWrite())
 	f.flush(c)
-	if f.rejoining && f.leaderConn != nil && !f.votes && f.learner.Idle() {
+	if f.rejoining && f.leaderConn != nil && !f.isVoter && f.learner.Idle() {
 		f.rejoinAsVoter(c)
 	}
 }
@@ -186,7 +186,7 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 		return
 	case apache.Append:
 		f.entries = append(f.entries, schema.Entry{Zxid: x.Zxid, Data: f.packer.PackRecord(nil, &x.Record)})
-		f.upTo = x.Committed
+		f.committed = x.Committed
 		return
 	case apache.Commit:
 		f.records = append(f.records, x.Record)
@@ -234,7 +234,7 @@ func (f *Follower) answer(c actor.Context, a sessions.Answer) {
 // flush sends the records that have been collected to the log and to the tree.
 func (f *Follower) flush(c actor.Context) {
 	if len(f.entries) > 0 {
-		c.Send(f.o.Log, &txlog.Append{Entries: f.entries, CommittedZxid: f.upTo, ReplyTo: c.Self()})
+		c.Send(f.o.Log, &txlog.Append{Entries: f.entries, CommittedZxid: f.committed, ReplyTo: c.Self()})
 		f.entries = nil
 	}
 	if len(f.records) > 0 {
@@ -256,13 +256,13 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	}
 	// The server may have reconnected as a voter before it served any client. Stop buffering requests, and drop the
 	// buffered ones: no session waits for a reply while the server is not serving.
-	if f.votes {
-		f.rejoining, f.held = false, nil
+	if f.isVoter {
+		f.rejoining, f.buffered = false, nil
 	}
 	f.serving = true
 	f.resolveOutcome(c)
 	f.o.SetRole("observer")
-	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
 		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
 	c.Send(c.Parent(), &peer.Serving{Role: c.Self()})
 }
@@ -287,7 +287,7 @@ func (f *Follower) onLost(c actor.Context, m *lost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
 	}
-	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.Applied()).Msg("lost the leader of the old ensemble; looking for the next one")
+	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
 	if f.pause = min(2*f.pause+minBackoff, maxBackoff); time.Since(f.since) > maxBackoff {
 		f.pause = 0
@@ -300,7 +300,7 @@ func (f *Follower) onLost(c actor.Context, m *lost) {
 // suspend stops serving while there is no leader. It drops buffered requests, since each session tracks its own
 // unanswered ones.
 func (f *Follower) suspend(c actor.Context) {
-	if f.rejoining, f.held = false, nil; f.serving {
+	if f.rejoining, f.buffered = false, nil; f.serving {
 		f.serving = false
 		f.o.SetRole("")
 		c.Send(c.Parent(), &peer.Suspended{})
@@ -312,8 +312,8 @@ func (f *Follower) suspend(c actor.Context) {
 
 // findLeader searches for the next leader in a goroutine, and joins it.
 func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
-	o := apache.Options{IsVoter: f.votes, ForeignWrite: f.oldClientActivity.ForeignWrite, AcceptedEpoch: f.position.AcceptedEpoch, CurrentEpoch: f.position.LastZxid.Epoch(), LastZxid: f.position.LastZxid, CommittedZxid: f.learner.Applied(),
-		UnappliedTxns: f.learner.Unapplied(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions}
+	o := apache.Options{IsVoter: f.isVoter, OldClientWrite: f.oldClientActivity.OldClientWrite, AcceptedEpoch: f.position.AcceptedEpoch, CurrentEpoch: f.position.LastZxid.Epoch(), LastZxid: f.position.LastZxid, CommittedZxid: f.learner.AppliedZxid(),
+		UnappliedTxns: f.learner.UnappliedTxns(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions}
 	ctx, cancel := context.WithCancel(context.Background())
 	f.stop = cancel
 	self, root, pause := c.Self(), c.ActorSystem().Root, f.pause
@@ -337,7 +337,7 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 	case errors.Is(m.err, ErrTakenOver):
 		f.rebuild(c)
 	case m.err != nil || !m.keep(): // this actor has canceled the search for a leader
-	case m.NeedsSnapshot(f.learner.Applied()):
+	case m.NeedsSnapshot(f.learner.AppliedZxid()):
 		m.Close()
 		f.rebuild(c)
 	default:
@@ -350,13 +350,13 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.UnansweredRequests)).
 		Msg("the old ensemble has handed over, and its later writes are ignored; stop its servers")
-	f.over, f.cut = true, x.Zxid
+	f.cutoverDone, f.cutoverZxid = true, x.Zxid
 	f.disconnect()
 	for _, request := range x.UnansweredRequests {
 		if record, is := request.(*schema.Record); is {
 			request = &sessions.Submit{Requests: []schema.Record{*record}}
 		}
-		f.held = append(f.held, request)
+		f.buffered = append(f.buffered, request)
 	}
 	epoch := x.Zxid.Epoch() + 1 // start a new epoch, because clients may have seen later zxids of the old one
 	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: epoch, ReplyTo: c.Self()})
@@ -375,17 +375,17 @@ func (f *Follower) forward(c actor.Context, m any) {
 	case f.newRole != nil:
 		c.Send(f.newRole, m)
 		return
-	case f.over || f.rejoining:
-		f.held = append(f.held, m)
+	case f.cutoverDone || f.rejoining:
+		f.buffered = append(f.buffered, m)
 		return
 	}
 	switch m := m.(type) {
 	case *sessions.Submit:
 		f.step(c, apache.Submit{Requests: m.Requests})
 	case *sessions.Admit:
-		f.step(c, apache.Admit{Admit: m})
+		f.step(c, apache.OpenSession{Admit: m})
 	case *sessions.Touch:
-		f.step(c, apache.Touch{Session: m.Session})
+		f.step(c, apache.TouchSession{Session: m.Session})
 	default:
 		f.step(c, apache.Sync{Request: m})
 	}
@@ -393,8 +393,8 @@ func (f *Follower) forward(c actor.Context, m any) {
 
 func (f *Follower) onNewRole(c actor.Context, m *RoleStarted) {
 	f.newRole = m.Role
-	for _, h := range f.held {
+	for _, h := range f.buffered {
 		c.Send(f.newRole, h)
 	}
-	f.held = nil
+	f.buffered = nil
 }

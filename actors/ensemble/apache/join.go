@@ -32,11 +32,11 @@ type OldEnsemble struct {
 	waiting func(why health.Reason)
 	// ElectionAddresses are the old servers' election addresses. They are set once this server may have to vote there.
 	ElectionAddresses []string
-	// PersistVoting records on disk that the old ZooKeeper ensemble may need this server's vote in its elections from
+	// PersistElectionAddresses records on disk that the old ZooKeeper ensemble may need this server's vote in its elections from
 	// now on.
-	PersistVoting func(electionAddresses []string) error
-	digestChecker digestChecker
-	list          atomicString // the old ensemble's membership; "" if it is not known
+	PersistElectionAddresses func(electionAddresses []string) error
+	digestChecker            digestChecker
+	list                     atomicString // the old ensemble's membership; "" if it is not known
 }
 
 // atomicString is a string that is safe for concurrent use.
@@ -52,8 +52,8 @@ func (t *atomicString) Load() string {
 
 // NewOldEnsemble returns an OldEnsemble with the given quorum addresses. c is this server's configuration. The callback
 // gets the reason for being unavailable while there is no leader, and the zero Reason once there is one.
-func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why health.Reason)) *OldEnsemble {
-	return &OldEnsemble{servers: servers, config: c, log: log, waiting: waiting, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
+func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, onUnavailable func(why health.Reason)) *OldEnsemble {
+	return &OldEnsemble{servers: servers, config: c, log: log, waiting: onUnavailable, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
 }
 
 // ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old
@@ -71,19 +71,19 @@ type LeaderHandshake struct {
 }
 
 const (
-	dialTimeout  = 5 * time.Second
-	tryEvery     = 100 * time.Millisecond
-	reportEvery  = 30 * time.Second
-	defaultInit  = 10 // default initLimit, in ticks
-	defaultSync  = 5
-	firstNumber  = 200 // lowest id under which a Troupe server joins ZooKeeper, above its voters' ids
-	numbers      = 55
-	progressTime = 2 * time.Second
+	dialTimeout   = 5 * time.Second
+	tryEvery      = 100 * time.Millisecond
+	reportEvery   = 30 * time.Second
+	defaultInit   = 10 // default initLimit, in ticks
+	defaultSync   = 5
+	firstServerID = 200 // lowest id under which a Troupe server joins ZooKeeper, above its voters' ids
+	numbers       = 55
+	progressTime  = 2 * time.Second
 )
 
 // oldServerID maps a Troupe server's id to the id under which it joins the old ZooKeeper ensemble.
 func oldServerID(id wire.ServerID) wire.ServerID {
-	return firstNumber + (id%numbers+numbers)%numbers
+	return firstServerID + (id%numbers+numbers)%numbers
 }
 
 // Join looks for the old leader until it finds one, and joins it.
@@ -139,7 +139,7 @@ func (e *OldEnsemble) noLeaderReason(tried []error) health.Reason {
 	if len(e.servers) == 0 {
 		return reason.TakeoverIncomplete.New()
 	}
-	return reason.TakeoverSourceUnreachable.New(join(tried))
+	return reason.OldEnsembleUnreachable.New(join(tried))
 }
 
 func join(errs []error) string {
@@ -234,12 +234,12 @@ func (j *LeaderHandshake) LoadSnapshot(ctx context.Context, log zerolog.Logger) 
 		}
 	})
 	if err == nil {
-		err = j.follow(state)
+		err = j.applyPending(state)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("receiving a snapshot from the old ensemble: %w", err)
 	}
-	t := r.Tree(state.Zxid, zookeeper.NextConfig(r.Lookup(znode.ConfigPath).Data, 0))
+	t := r.Tree(state.Zxid, zookeeper.ConfigAfterMigration(r.Lookup(znode.ConfigPath).Data, 0))
 	sessions := make(map[wire.SessionID]int32)
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) { sessions[id] = s.Timeout })
 	j.learner.SnapshotLoaded(state.Zxid, sessions)
@@ -248,8 +248,8 @@ func (j *LeaderHandshake) LoadSnapshot(ctx context.Context, log zerolog.Logger) 
 	return t, nil
 }
 
-// follow applies the transactions that were committed during the snapshot transfer.
-func (j *LeaderHandshake) follow(state *zookeeper.FuzzySnapshot) error {
+// applyPending applies the transactions that were committed during the snapshot transfer.
+func (j *LeaderHandshake) applyPending(state *zookeeper.FuzzySnapshot) error {
 	var proposed [][]byte
 	for {
 		if err := j.conn.SetReadDeadline(time.Now().Add(j.readTimeout)); err != nil {
@@ -276,7 +276,7 @@ func (j *LeaderHandshake) follow(state *zookeeper.FuzzySnapshot) error {
 		default:
 			return fmt.Errorf("the leader sent a packet of type %d before synchronization was complete", p.Kind)
 		}
-		if err := state.Add(txn); err != nil {
+		if err := state.ApplyTxn(txn); err != nil {
 			return err
 		}
 	}

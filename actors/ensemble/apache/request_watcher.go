@@ -84,7 +84,7 @@ func (a *requestWatcher) poll(ctx context.Context) error {
 		return err
 	}
 	a.current = &q
-	go func() { a.checked <- verifyOldClientPortsClosed(ctx, a.list.Load(), q.ClosedClientAddrs) }()
+	go func() { a.checked <- verifyOldClientPortsClosed(ctx, a.list.Load(), q.ClosedOldClientAddrs) }()
 	return nil
 }
 

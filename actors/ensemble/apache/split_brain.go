@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// watchEvery is how often, after the takeover, this server checks whether the old ZooKeeper ensemble has a leader
+	// splitBrainCheckInterval is how often, after the takeover, this server checks whether the old ZooKeeper ensemble has a leader
 	// again.
-	watchEvery = 2 * time.Second
+	splitBrainCheckInterval = 2 * time.Second
 	// watcherID is the server id under which all new servers monitor the old ensemble after the cutover. They must not
 	// use their own ids: the reconfiguration has made those ids voters, so the old leader would regain a quorum.
-	watcherID = firstNumber - 1
+	watcherID = firstServerID - 1
 	// expirySlack is the margin, beyond twice its timeout, after which an abandoned session must have expired in the
 	// old ZooKeeper ensemble. A session that lives longer still has a client there.
 	expirySlack = 2 * time.Second
@@ -33,7 +33,7 @@ type SessionTimeouts map[wire.SessionID]int32
 // connected to an old server.
 func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
-		if !apache.IsMarker(id, apache.MarkerCutover) && !apache.IsMarker(id, apache.Vote) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
+		if !apache.IsMarkerSession(id, apache.MarkerCutover) && !apache.IsMarkerSession(id, apache.MarkerBecomeVoter) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
 			return id
 		}
 	}
@@ -44,26 +44,26 @@ func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 // was left open, or if its servers are restarted. A client write there is a split brain, and the result describes that
 // write. The zxid is the old ensemble's last one before the cutover. The sessions are used to warn about clients that
 // only read there.
-func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, sessions SessionTimeouts) string {
-	at := cut
+func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid, sessions SessionTimeouts) string {
+	at := cutover
 	sessions = maps.Clone(sessions) // copy, because the learner deletes the sessions that end
 	for ctx.Err() == nil {
 		for _, address := range e.servers {
 			o := e.options()
 			o.Sessions = sessions
-			o.Self, o.AcceptedEpoch, o.CurrentEpoch, o.LastZxid, o.CommittedZxid = watcherID, cut.Epoch(), cut.Epoch(), at, at
+			o.Self, o.AcceptedEpoch, o.CurrentEpoch, o.LastZxid, o.CommittedZxid = watcherID, cutover.Epoch(), cutover.Epoch(), at, at
 			j, err := e.tryJoin(ctx, address, o)
 			if err != nil {
 				continue // that old server is down, or is not the leader
 			}
-			var seen apache.ForeignWrite
+			var seen apache.OldClientWrite
 			if seen, at = e.listen(ctx, j, at, sessions); seen.Zxid != 0 {
 				return fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address)
 			}
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(watchEvery):
+		case <-time.After(splitBrainCheckInterval):
 		}
 	}
 	return ""
@@ -84,11 +84,11 @@ func (e *OldEnsemble) options() apache.Options {
 
 // listen follows the old leader without storing anything, until a client writes there or the connection ends. It
 // returns the last zxid that it has seen.
-func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.ForeignWrite, wire.Zxid) {
+func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.OldClientWrite, wire.Zxid) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
 	if j.NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
-		return apache.ForeignWrite{}, j.first.Zxid
+		return apache.OldClientWrite{}, j.first.Zxid
 	}
 	began, ended, err := time.Now(), false, error(nil)
 	// Once a reconfiguration has removed all old servers, the old leader cannot acknowledge any write. Later
@@ -98,7 +98,7 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 	from, listed, retired := at, false, false
 	for h := j.first; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
-			listed, retired = true, handedOver(string(h.Data), e.options().NewServerIDs)
+			listed, retired = true, isCutoverMembership(string(h.Data), e.options().NewServerIDs)
 		}
 		for events := []apache.Event{h}; len(events) > 0; events = events[1:] {
 			for _, x := range j.learner.Step(events[0]) {
@@ -113,7 +113,7 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 				}
 			}
 		}
-		if seen := j.learner.ForeignWrite(); seen.Zxid != 0 && listed && !retired {
+		if seen := j.learner.OldClientWrite(); seen.Zxid != 0 && listed && !retired {
 			return seen, at
 		}
 		if id := sessions.stillUsed(time.Since(began)); id != 0 {
@@ -128,5 +128,5 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 	if !listed { // without the membership these transactions cannot be judged, so fetch them again next time
 		at = from
 	}
-	return apache.ForeignWrite{}, at
+	return apache.OldClientWrite{}, at
 }

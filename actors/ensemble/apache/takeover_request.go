@@ -28,11 +28,11 @@ const (
 
 // TakeoverRequest asks the server of a dataDir to take over from the ensemble that it follows.
 type TakeoverRequest struct {
-	RequestID         int64     `json:"Number"` // request id, which the answer repeats
-	Reconfigure       bool      `json:"Reconfigure"`
-	ClosedClientAddrs []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
-	Deadline          time.Time `json:"Until"`  // the request is not valid after this time
-	withdrawn         bool      // the user has interrupted 'troupe takeover'
+	RequestID            int64     `json:"Number"` // request id, which the answer repeats
+	Reconfigure          bool      `json:"Reconfigure"`
+	ClosedOldClientAddrs []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
+	Deadline             time.Time `json:"Until"`  // the request is not valid after this time
+	withdrawn            bool      // the user has interrupted 'troupe takeover'
 }
 
 // interrupted is the failure reason of a withdrawn takeover.
@@ -45,8 +45,8 @@ type answer struct {
 	FailureReason string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
 }
 
-// ErrInProgress reports that a takeover has not finished yet.
-var ErrInProgress = errors.New("the takeover is still at work")
+// ErrTakeoverInProgress reports that a takeover has not finished yet.
+var ErrTakeoverInProgress = errors.New("the takeover is still at work")
 
 // result converts the answer to the cutover's zxid, or to an error.
 func (a *answer) result() (wire.Zxid, error) {
@@ -56,10 +56,10 @@ func (a *answer) result() (wire.Zxid, error) {
 	return a.Zxid, nil
 }
 
-// RequestTakeover asks a server to take over, and returns the old ensemble's last zxid. The error is ErrInProgress if
+// RequestTakeover asks a server to take over, and returns the old ensemble's last zxid. The error is ErrTakeoverInProgress if
 // ctx ends first. After any other error, nothing has changed. interrupt aborts the takeover if that is still possible.
 func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir string, q TakeoverRequest) (wire.Zxid, error) {
-	if _, err := TakeoverResult(dataDir); errors.Is(err, ErrInProgress) {
+	if _, err := TakeoverResult(dataDir); errors.Is(err, ErrTakeoverInProgress) {
 		return 0, err
 	}
 	q.RequestID = time.Now().UnixNano()
@@ -71,7 +71,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 		var a answer
 		found, err := fetch(filepath.Join(dataDir, answerFileName), &a)
 		if err != nil {
-			return 0, errors.Join(err, ErrInProgress)
+			return 0, errors.Join(err, ErrTakeoverInProgress)
 		}
 		if found && a.RequestID == q.RequestID {
 			return a.result()
@@ -81,14 +81,14 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 			if os.Remove(request) == nil { // the server has not picked up the request yet
 				return 0, errors.New("the server has not read the takeover request: check that it is running, and see its log")
 			}
-			return 0, ErrInProgress
+			return 0, ErrTakeoverInProgress
 		case <-interrupt:
 			interrupt = nil
 			late, cancel := context.WithTimeout(ctx, withdrawTimeout)
 			defer cancel()
 			ctx = late
 			if err := store(filepath.Join(dataDir, withdrawFileName), q.RequestID); err != nil {
-				return 0, errors.Join(err, ErrInProgress)
+				return 0, errors.Join(err, ErrTakeoverInProgress)
 			}
 		case <-time.After(requestEvery):
 		}
@@ -117,7 +117,7 @@ func TakeoverResult(dataDir string) (wire.Zxid, error) {
 	if _, found, err := inProgress(dataDir); err != nil {
 		return 0, err
 	} else if found {
-		return 0, ErrInProgress
+		return 0, ErrTakeoverInProgress
 	}
 	var a answer
 	if found, err := fetch(filepath.Join(dataDir, answerFileName), &a); err != nil {
@@ -128,8 +128,8 @@ func TakeoverResult(dataDir string) (wire.Zxid, error) {
 	return a.result()
 }
 
-// RecordSuccess stores that the ensemble has taken over, for a request that the server received before it restarted.
-func RecordSuccess(dataDir string, last wire.Zxid) error {
+// RecordTakeoverSuccess stores that the ensemble has taken over, for a request that the server received before it restarted.
+func RecordTakeoverSuccess(dataDir string, last wire.Zxid) error {
 	q, found, err := inProgress(dataDir)
 	if !found || err != nil {
 		return err

@@ -74,9 +74,9 @@ func (o *watchedDir) leave() *StartTakeover {
 		_, err := RequestTakeover(ctx, nil, o.dir, TakeoverRequest{Reconfigure: true, Deadline: time.Now().Add(time.Minute)})
 		ended <- err
 	}()
-	m := wait.For(o, o.told).(*StartTakeover)
+	m := wait.Receive(o, o.told).(*StartTakeover)
 	cancel()
-	if err := wait.For(o, ended); !errors.Is(err, ErrInProgress) {
+	if err := wait.Receive(o, ended); !errors.Is(err, ErrTakeoverInProgress) {
 		o.Errorf("the command ends with %v", err)
 	}
 	return m
@@ -85,12 +85,12 @@ func (o *watchedDir) leave() *StartTakeover {
 // outcome waits until the takeover has ended, and returns why it has failed.
 func (o *watchedDir) outcome() (err error) {
 	o.Helper()
-	wait.Until(o, "the takeover ends", func() bool { _, err = TakeoverResult(o.dir); return !errors.Is(err, ErrInProgress) })
+	wait.Until(o, "the takeover ends", func() bool { _, err = TakeoverResult(o.dir); return !errors.Is(err, ErrTakeoverInProgress) })
 	return err
 }
 
 // TestTakeoverRequest_ReportsEveryOutcome: each request ends with the old ensemble's last transaction, with the reason
-// why nothing has changed, or with ErrInProgress.
+// why nothing has changed, or with ErrTakeoverInProgress.
 func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 	for why, want := range map[string]string{"": "", "no leader": "no leader"} {
 		o := newWatchedDir(t)
@@ -103,7 +103,7 @@ func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 		end()
 	}
 	o := newWatchedDir(t)
-	if r := <-o.ask(nil, 300*time.Millisecond); r.err == nil || errors.Is(r.err, ErrInProgress) {
+	if r := <-o.ask(nil, 300*time.Millisecond); r.err == nil || errors.Is(r.err, ErrTakeoverInProgress) {
 		t.Errorf("without a running server: error = %v, want a final error", r.err)
 	}
 	if _, err := os.Stat(filepath.Join(o.dir, requestFileName)); err == nil {
@@ -120,7 +120,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 		t.Errorf("first request = %+v, want a new takeover, not a resumed one", m)
 	}
 	end()
-	if _, err := TakeoverResult(o.dir); !errors.Is(err, ErrInProgress) {
+	if _, err := TakeoverResult(o.dir); !errors.Is(err, ErrTakeoverInProgress) {
 		t.Errorf("got %v, want ErrAtWork", err)
 	}
 	end = o.open()
@@ -129,7 +129,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 	if !m.Resumed || !m.Reconfigure {
 		t.Errorf("request after the restart = %+v, want a resumed reconfiguration", m)
 	}
-	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrInProgress) {
+	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrTakeoverInProgress) {
 		t.Errorf("a second takeover request got %+v, want ErrInProgress", r)
 	}
 	m.Result <- answer{FailureReason: "lost"}
@@ -153,7 +153,7 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	m.Result <- answer{FailureReason: "interrupted"}
 	r := <-asked
 	// On a slow disk, the command may give up before the server confirms the abort.
-	if errors.Is(r.err, ErrInProgress) && time.Since(interrupted) >= withdrawTimeout {
+	if errors.Is(r.err, ErrTakeoverInProgress) && time.Since(interrupted) >= withdrawTimeout {
 		r.err = o.outcome()
 	}
 	if r.err == nil || r.err.Error() != "interrupted" {
@@ -170,7 +170,7 @@ func TestTakeoverRequest_IsAnsweredAfterServerRestart(t *testing.T) {
 	end := o.open()
 	o.leave()
 	end()
-	if err := RecordSuccess(o.dir, 7); err != nil {
+	if err := RecordTakeoverSuccess(o.dir, 7); err != nil {
 		t.Error(err)
 	}
 	if z, err := TakeoverResult(o.dir); z != 7 || err != nil {

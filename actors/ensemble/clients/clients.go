@@ -21,8 +21,8 @@ type Clients struct {
 
 // New returns the Clients for one period of leading or following. join identifies this server's connection to the
 // leader, and the last argument enables local sessions.
-func New(join peermsg.JoinID, tree *actor.PID, local bool) *Clients {
-	return &Clients{Clients: sessions.NewClients(join, local), tree: tree}
+func New(join peermsg.JoinAttemptID, tree *actor.PID, localSessionsEnabled bool) *Clients {
+	return &Clients{Clients: sessions.NewClients(join, localSessionsEnabled), tree: tree}
 }
 
 // OwnLocalSessions takes ownership of this server's local sessions, until it stops leading or following.
@@ -41,8 +41,8 @@ func (s *Clients) End() (created []wire.SessionID) {
 
 // Admit handles a client's request to open or resume a session. It returns the request to send to the leader, or nil if
 // this server can answer by itself, as for a local session.
-func (s *Clients) Admit(c actor.Context, q *sessions.Admit, inForce uint8) *peermsg.OpenSessionRequest {
-	answer, ask := s.Clients.Admit(q, inForce, s.local.Now())
+func (s *Clients) Admit(c actor.Context, q *sessions.Admit, clusterVersion uint8) *peermsg.OpenSessionRequest {
+	answer, ask := s.Clients.Admit(q, clusterVersion, s.local.Now())
 	s.local.ReportMetrics()
 	SendToTree(c, s.tree, answer)
 	return ask
@@ -58,7 +58,7 @@ func (s *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 // OnCommitted records the sessions that committed records have created. It must be called with all committed records,
 // before they are sent to the tree.
 func (s *Clients) OnCommitted(records []schema.Record) {
-	s.Clients.Committed(records)
+	s.Clients.OnCommitted(records)
 	s.local.ReportMetrics()
 }
 
@@ -73,8 +73,8 @@ func (s *Clients) Tick(c actor.Context) {
 }
 
 // ForwardStatsRequest forwards a request for statistics to the tree, with the sessions' expiry times added.
-func (s *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, ends map[wire.SessionID]int64) {
-	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: ends, LocalSessionExpiry: s.local.ExpiryTimes()}, c.Sender())
+func (s *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, expiryTimes map[wire.SessionID]int64) {
+	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: s.local.ExpiryTimes()}, c.Sender())
 }
 
 // ForwardAnswer passes the leader's answer on to the tree.

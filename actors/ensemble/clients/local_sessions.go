@@ -34,7 +34,7 @@ type LocalOptions struct {
 // NewLocalSessions returns an empty set of local sessions.
 func NewLocalSessions(o LocalOptions) *LocalSessions {
 	// An upper bound on the interval at which any role checks for expired sessions.
-	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardInterval)
+	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.TouchForwardInterval)
 	h := &LocalSessions{LocalOptions: o, local: sessions.NewLocal(o.Self, every, 0, inject.Wall().UnixMilli()), started: time.Now()}
 	h.local.Password = o.SessionPassword
 	return h
@@ -75,12 +75,12 @@ func (h *LocalSessions) ExpiryTimes() map[wire.SessionID]int64 {
 }
 
 // ReportExpired reports expired local sessions to the tree, the log and the metrics.
-func (h *LocalSessions) ReportExpired(c actor.Context, to *actor.PID, over []wire.SessionID) {
-	for _, id := range over {
+func (h *LocalSessions) ReportExpired(c actor.Context, to *actor.PID, expired []wire.SessionID) {
+	for _, id := range expired {
 		c.Send(to, &responder.ExpireLocalSession{Session: id})
 	}
-	if h != nil && len(over) > 0 {
-		LogExpired(&h.Logger, "local session expired", over)
-		h.OnExpired(len(over))
+	if h != nil && len(expired) > 0 {
+		LogExpired(&h.Logger, "local session expired", expired)
+		h.OnExpired(len(expired))
 	}
 }

@@ -13,14 +13,14 @@ const maxLoggedSessions = 10
 
 // LogExpired logs sessions that have expired together. After a network partition there may be thousands; the log then
 // gets one line with their count, and the individual sessions only at debug level.
-func LogExpired(log *zerolog.Logger, what string, over []wire.SessionID) {
+func LogExpired(log *zerolog.Logger, message string, expired []wire.SessionID) {
 	level := zerolog.InfoLevel
-	if len(over) > maxLoggedSessions {
+	if len(expired) > maxLoggedSessions {
 		level = zerolog.DebugLevel
-		log.Info().Str("code", "sessions_expired").Int("sessions", len(over)).Stringer("first", over[0]).Msg(what)
+		log.Info().Str("code", "sessions_expired").Int("sessions", len(expired)).Stringer("first", expired[0]).Msg(message)
 	}
-	for _, id := range over {
-		log.WithLevel(level).Str("code", "session_expired").Stringer("session", id).Msg(what)
+	for _, id := range expired {
+		log.WithLevel(level).Str("code", "session_expired").Stringer("session", id).Msg(message)
 	}
 }
 

@@ -69,16 +69,16 @@ type (
 
 // Elector is the actor that drives the leader election state machine.
 type Elector struct {
-	core       *election.Elector
-	electionID uint64 // id of the most recent election
-	outbox     *role.Outbox
-	absent     time.Duration // how long to wait for unreachable voters before bootstrapping
-	effects    []election.Effect
+	core               *election.Elector
+	electionID         uint64 // id of the most recent election
+	outbox             *role.Outbox
+	absentVoterTimeout time.Duration // how long to wait for unreachable voters before bootstrapping
+	effects            []election.Effect
 }
 
 // New returns an Elector. The duration is how long an empty ensemble waits for unreachable voters before it bootstraps.
-func New(self wire.ServerID, servers quorum.Config, senders *role.Senders, absent time.Duration) *Elector {
-	return &Elector{core: election.New(self, servers), outbox: role.NewOutbox(senders), absent: absent}
+func New(self wire.ServerID, servers quorum.Config, senders *role.Senders, absentVoterTimeout time.Duration) *Elector {
+	return &Elector{core: election.New(self, servers), outbox: role.NewOutbox(senders), absentVoterTimeout: absentVoterTimeout}
 }
 
 // Receive implements actor.Actor.
@@ -119,7 +119,7 @@ func (e *Elector) step(c actor.Context, ev election.Event) {
 		case election.StartFinalizeTimer:
 			wait(c, election.FinalizeWait, f.TimerID)
 		case election.AwaitAbsentVoters:
-			wait(c, e.absent, f.TimerID)
+			wait(c, e.absentVoterTimeout, f.TimerID)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func votes(t *testing.T, other *actortest.Recorder, leader wire.ServerID) {
 // TestElector_SendsVotesAndReportsTheLeader runs an election among three servers, and then has the winner step down.
 func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	s := actortest.New(t)
-	senders, others := s.Senders(2, 3)
+	senders, others := s.FakePeerSenders(2, 3)
 	s.Start("elector", func() actor.Actor {
 		return New(1, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, senders, time.Minute)
 	})
@@ -59,7 +59,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 // only for a moment.
 func TestElector_SilentVoterDelaysElectionOnlyBriefly(t *testing.T) {
 	s := actortest.New(t)
-	senders, _ := s.Senders(2, 3)
+	senders, _ := s.FakePeerSenders(2, 3)
 	s.Start("elector", func() actor.Actor {
 		return New(1, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, senders, time.Minute)
 	})

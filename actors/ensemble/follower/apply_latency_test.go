@@ -24,11 +24,11 @@ func TestFollower_ReportsApplyLatencyOfHeavyCommitsFromClusterVersion7(t *testin
 	for version, want := range map[uint8]int{6: 0, 7: 1} {
 		t.Run(fmt.Sprint("cluster version ", version), func(t *testing.T) {
 			s := actortest.New(t)
-			senders, servers := s.Senders(2)
-			applier := s.Recorder("the tree", nil)
+			senders, servers := s.FakePeerSenders(2)
+			applier := s.NewRecorder("the tree", nil)
 			f := New(Options{OnProgress: func([]peermsg.LearnerProgress) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} },
 				Zab: zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour}, Position: zab.Position{ClusterVersion: version},
-				Senders: senders, Log: s.Recorder("the log", nil).PID, Tree: applier.PID, DiskUsers: new(sync.WaitGroup)})
+				Senders: senders, Log: s.NewRecorder("the log", nil).PID, Tree: applier.PID, DiskWaitGroup: new(sync.WaitGroup)})
 			s.Start("follower", func() actor.Actor {
 				return actor.ReceiveFunc(func(c actor.Context) {
 					if r, ok := c.Message().(schema.Record); ok {
@@ -58,7 +58,7 @@ func TestFollower_ReportsApplyLatencyOfHeavyCommitsFromClusterVersion7(t *testin
 func reportsBeforeNextWrite(t *testing.T, leader *actortest.Recorder) (reports int) {
 	for {
 		for _, packed := range actortest.NextMessage[*role.Send](leader).Messages {
-			m, err := peermsg.UnpackPeer(packed)
+			m, err := peermsg.UnpackMessage(packed)
 			require.NoError(t, err)
 			switch m.(type) {
 			case *peermsg.ApplyLatency:

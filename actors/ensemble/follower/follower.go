@@ -27,7 +27,7 @@ type Options struct {
 	Log, Tree *actor.PID
 	// ReceiveSnapshot starts storing the leader's snapshot, given its zxid and the digest of its tree.
 	ReceiveSnapshot func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
-	DiskUsers       *sync.WaitGroup // counts the goroutines that use the disk
+	DiskWaitGroup   *sync.WaitGroup // counts the goroutines that use the disk
 	LocalSessions   bool            // local sessions are enabled (localSessionsEnabled)
 	Logger          zerolog.Logger
 	SampleMemory    func() zab.MemoryUsage // samples this server's memory pressure
@@ -47,13 +47,13 @@ type Follower struct {
 	timer     *time.Timer
 	applying  []time.Duration // when each heavy commit that is not applied yet went to the tree, in order
 	receiving *receiving
-	forked    bool // this server has committed records that the leader lacks: its log has diverged
+	diverged  bool // this server has committed records that the leader lacks: its log has diverged
 }
 
 // New returns the follower actor.
 func New(o Options) *Follower {
 	f := &Follower{o: o, started: time.Now(), clients: clients.New(o.Zab.JoinID, o.Tree, o.LocalSessions)}
-	f.outbox = role.NewOutbox(o.Senders).WithFlusher(&f.turn)
+	f.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&f.turn)
 	return f
 }
 
@@ -66,7 +66,7 @@ func (f *Follower) Receive(c actor.Context) {
 		f.onReceived(c, m)
 	case *sessions.Submit:
 		if requests := f.clients.FilterWrites(m.Requests); len(requests) > 0 {
-			f.send(c, &peermsg.SubmitRequest{JoinID: f.o.Zab.JoinID, Requests: requests})
+			f.send(c, &peermsg.SubmitRequest{JoinAttemptID: f.o.Zab.JoinID, Requests: requests})
 		}
 	case supervise.FlushBatch:
 		f.turn.Flushed()
@@ -77,7 +77,7 @@ func (f *Follower) Receive(c actor.Context) {
 		f.step(c, zab.Logged{Zxid: m.Zxid})
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
 		if responder.CanOvertakeWrites(m) {
-			f.send(c, f.clients.IndependentSync(m))
+			f.send(c, f.clients.SyncWithoutPendingWrites(m))
 		} else {
 			f.send(c, f.clients.Sync(m))
 		}
@@ -100,7 +100,7 @@ func (f *Follower) Receive(c actor.Context) {
 	case *txlog.CurrentEpochSet:
 		f.step(c, zab.CurrentEpochStored{Epoch: m.Epoch})
 	case *responder.Digest:
-		f.send(c, &peermsg.Digest{JoinID: f.o.Zab.JoinID, Zxid: m.Zxid, Value: m.Value})
+		f.send(c, &peermsg.Digest{JoinAttemptID: f.o.Zab.JoinID, Zxid: m.Zxid, Value: m.Value})
 	case *responder.SessionList:
 		f.onSessionList(c, m)
 	case *stored:
@@ -136,7 +136,7 @@ func (f *Follower) clusterVersion() uint8 {
 
 func (f *Follower) tickLater(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
-	f.timer = time.AfterFunc(sessions.ForwardInterval, func() { root.Send(self, tick{}) })
+	f.timer = time.AfterFunc(sessions.TouchForwardInterval, func() { root.Send(self, tick{}) })
 }
 
 func (f *Follower) send(c actor.Context, m peermsg.PeerMessage) { f.outbox.Send(c, f.o.Zab.Leader, m) }
@@ -178,7 +178,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.Send:
 		f.outbox.Send(c, x.To, x.Message)
 	case zab.Append:
-		c.Send(f.o.Log, &txlog.Append{Entries: x.Batch.Entries, CommittedZxid: f.zab.Applied(), ReplyTo: c.Self()})
+		c.Send(f.o.Log, &txlog.Append{Entries: x.Batch.Entries, CommittedZxid: f.zab.AppliedZxid(), ReplyTo: c.Self()})
 	case zab.Commit:
 		f.commit(c, x.Records)
 	case zab.TruncateLog:
@@ -190,9 +190,9 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.SetEpochHistory:
 		c.Send(f.o.Log, &txlog.SetEpochHistory{History: x.History})
 	case zab.LogDiverged:
-		f.onForked(c, x)
+		f.onLogDiverged(c, x)
 	case zab.SendDigest:
-		c.Request(f.o.Tree, &tree.DigestAt{Zxid: x.Zxid})
+		c.Request(f.o.Tree, &tree.GetDigest{Zxid: x.Zxid})
 	case zab.ProgressReport:
 		f.o.OnProgress(x.Learners)
 	case zab.PauseClients:
@@ -204,12 +204,12 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.ConfigChanged:
 		c.Send(c.Parent(), &role.ConfigChanged{ConfigChanged: x})
 	case zab.Serve:
-		c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: x.Epoch, LastZxid: f.zab.Applied()}})
+		c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: x.Epoch, LastZxid: f.zab.AppliedZxid()}})
 	case zab.RoleEnded:
 		m := &role.Ended{Role: c.Self(), Reason: x.Reason, NeedSnapshot: x.NeedSnapshot, Halt: x.Halt,
-			CarryOver: f.o.Position.CarryOver(), CreatedSessions: f.clients.End()}
+			CarryOver: f.o.Position.RetainedState(), CreatedSessions: f.clients.End()}
 		if f.zab != nil {
-			m.CarryOver = f.zab.CarryOver()
+			m.CarryOver = f.zab.RetainedState()
 		}
 		c.Send(c.Parent(), m)
 	}
@@ -219,7 +219,7 @@ func (f *Follower) onTick(c actor.Context) {
 	f.tickLater(c)
 	f.step(c, zab.Tick{Now: f.now()})
 	f.step(c, f.o.SampleMemory())
-	if t := f.clients.TakeTouched(); t != nil {
+	if t := f.clients.TakeTouchedSessions(); t != nil {
 		f.send(c, t)
 	}
 	f.clients.Tick(c)

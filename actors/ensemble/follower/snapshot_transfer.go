@@ -15,52 +15,52 @@ import (
 
 // IncomingSnapshot stores a snapshot that is being received, beside the current one.
 type IncomingSnapshot interface {
-	// Put writes the next chunk of the snapshot to disk.
-	Put(chunk []byte) error
-	// QuarantineOldData makes Finish move the current data to a quarantine directory instead of deleting it, and
+	// PutChunk writes the next chunk of the snapshot to disk.
+	PutChunk(chunk []byte) error
+	// KeepReplacedData makes Finish move the current data to a quarantine directory instead of deleting it, and
 	// returns that directory.
-	QuarantineOldData() (dir string, err error)
+	KeepReplacedData() (dir string, err error)
 	// SetHistory sets the tenure history that Finish stores with the snapshot.
-	SetHistory(peermsg.History)
+	SetHistory(peermsg.EpochHistory)
 	// Finish installs the snapshot for the next start. The current data must not be written to afterwards.
 	Finish() error
 	// Abort deletes the chunks stored so far.
 	Abort() error
 }
 
-// chunksWaiting is the capacity of the queue of received snapshot chunks. The leader's flow control keeps the queue
+// chunkQueueSize is the capacity of the queue of received snapshot chunks. The leader's flow control keeps the queue
 // from filling up.
-const chunksWaiting = 16
+const chunkQueueSize = 16
 
 // progressEvery is how often the progress of a transfer is logged.
 const progressEvery = 5 * time.Second
 
 // receiving is a snapshot transfer in progress. A goroutine stores its chunks.
 type receiving struct {
-	zxid     wire.Zxid
-	digest   uint64
-	history  peermsg.History
-	total    uint64
-	got      uint64
-	reported time.Time
-	chunks   chan *peermsg.SnapshotChunk
-	keep     bool // quarantine the current data, which may be the only copy of some writes
-	insist   bool // fail the transfer if the current data cannot be quarantined
-	taken    bool // the snapshot is complete and must not be aborted; set before the queue closes
+	zxid           wire.Zxid
+	digest         uint64
+	history        peermsg.EpochHistory
+	total          uint64
+	got            uint64
+	reported       time.Time
+	chunks         chan *peermsg.SnapshotChunk
+	quarantine     bool // quarantine the current data, which may be the only copy of some writes
+	mustQuarantine bool // fail the transfer if the current data cannot be quarantined
+	complete       bool // the snapshot is complete and must not be aborted; set before the queue closes
 }
 
 // onTransferBegin starts the goroutine that stores a snapshot.
 func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
-	if m.JoinID != f.o.Zab.JoinID || f.receiving != nil {
+	if m.JoinAttemptID != f.o.Zab.JoinID || f.receiving != nil {
 		return
 	}
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
-	r := &receiving{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), total: m.Bytes, reported: time.Now(), keep: f.forked || f.o.Position.MayHoldOnlyCopy(), insist: f.forked || f.o.Position.WasStandalone(),
-		chunks: make(chan *peermsg.SnapshotChunk, chunksWaiting)}
+	r := &receiving{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), total: m.Bytes, reported: time.Now(), quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
+		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	self, root := c.Self(), c.ActorSystem().Root
-	f.o.DiskUsers.Go(func() { f.store(r, func(s *stored) { root.Send(self, s) }) })
+	f.o.DiskWaitGroup.Go(func() { f.store(r, func(s *stored) { root.Send(self, s) }) })
 }
 
 // store is the goroutine that stores a snapshot. It ends when r.chunks is closed, or after a failure.
@@ -71,15 +71,15 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 		return
 	}
 	in.SetHistory(r.history)
-	if r.keep {
-		if err := f.keep(in, r.insist); err != nil {
+	if r.quarantine {
+		if err := f.quarantine(in, r.mustQuarantine); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			tell(&stored{err: err})
 			return
 		}
 	}
 	for chunk := range r.chunks {
-		err := in.Put(chunk.Data)
+		err := in.PutChunk(chunk.Data)
 		m := &stored{err: err}
 		if chunk.Last {
 			m.finish = in.Finish
@@ -89,23 +89,23 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 			return
 		}
 	}
-	if !r.taken {
+	if !r.complete {
 		_ = in.Abort()
 	}
 }
 
-// onForked logs that this server's log has diverged, and that the leader's snapshot will replace it.
-func (f *Follower) onForked(c actor.Context, m zab.LogDiverged) {
-	f.forked = true
+// onLogDiverged logs that this server's log has diverged, and that the leader's snapshot will replace it.
+func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
+	f.diverged = true
 	why := reason.LogDiverged.Format(m.LearnerZxid)
 	f.o.Logger.Warn().Str("code", "log_diverged").Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.LearnerZxid).Stringer("leaders", m.LeaderZxid).Msg(why)
 	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Reason: why})
 }
 
-// keep quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure
+// quarantine quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure
 // to do so is only logged, so that a corrupt replica can recover without an operator.
-func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
-	switch dir, err := in.QuarantineOldData(); {
+func (f *Follower) quarantine(in IncomingSnapshot, insist bool) error {
+	switch dir, err := in.KeepReplacedData(); {
 	case err == nil:
 		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's own data, which the ensemble may lack, are moved to this directory; remove it when you no longer need it")
 	case insist:
@@ -118,7 +118,7 @@ func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
 
 func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	r := f.receiving
-	if r == nil || m.JoinID != f.o.Zab.JoinID {
+	if r == nil || m.JoinAttemptID != f.o.Zab.JoinID {
 		return
 	}
 	r.got += uint64(len(m.Data))
@@ -140,11 +140,11 @@ func (f *Follower) onStored(c actor.Context, m *stored) {
 		f.fail(c, m.err)
 	case m.finish != nil:
 		f.o.Logger.Info().Str("code", "snapshot_received").Stringer("zxid", f.receiving.zxid).Uint64("bytes", f.receiving.got).Msg("the leader's snapshot is on disk")
-		f.receiving.taken = true
+		f.receiving.complete = true
 		f.abort()
 		c.Send(c.Parent(), &role.SnapshotReceived{Finish: m.finish})
 	default:
-		f.send(c, &peermsg.SnapshotCredit{JoinID: f.o.Zab.JoinID})
+		f.send(c, &peermsg.SnapshotCredit{JoinAttemptID: f.o.Zab.JoinID})
 	}
 }
 

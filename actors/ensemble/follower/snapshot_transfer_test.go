@@ -12,14 +12,14 @@ import (
 type fakeIncoming struct {
 	put, finished, aborted int
 	err                    error // the error that Put returns
-	unkept                 error // the error that QuarantineOldData returns
+	quarantineErr          error // the error that KeepReplacedData returns
 }
 
-func (i *fakeIncoming) Put([]byte) error                   { i.put++; return i.err }
-func (i *fakeIncoming) QuarantineOldData() (string, error) { return "", i.unkept }
-func (i *fakeIncoming) SetHistory(peermsg.History)         {}
-func (i *fakeIncoming) Finish() error                      { i.finished++; return nil }
-func (i *fakeIncoming) Abort() error                       { i.aborted++; return nil }
+func (i *fakeIncoming) PutChunk([]byte) error             { i.put++; return i.err }
+func (i *fakeIncoming) KeepReplacedData() (string, error) { return "", i.quarantineErr }
+func (i *fakeIncoming) SetHistory(peermsg.EpochHistory)   {}
+func (i *fakeIncoming) Finish() error                     { i.finished++; return nil }
+func (i *fakeIncoming) Abort() error                      { i.aborted++; return nil }
 
 // TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops: a snapshot whose last chunk arrives after the role has
 // ended is deleted. By then the server may have acknowledged transactions that the snapshot lacks.
@@ -43,9 +43,9 @@ func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) 
 // copy. After a mere digest mismatch they may be.
 func TestStore_KeepsDivergedDataIfQuarantineFails(t *testing.T) {
 	for _, insist := range []bool{true, false} {
-		in := &fakeIncoming{unkept: errors.New("ten folders")}
+		in := &fakeIncoming{quarantineErr: errors.New("ten folders")}
 		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
-		r := &receiving{keep: true, insist: insist, taken: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
+		r := &receiving{quarantine: true, mustQuarantine: insist, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
 		r.chunks <- &peermsg.SnapshotChunk{Last: true}
 		close(r.chunks)
 		var last stored

@@ -22,10 +22,10 @@ import (
 type AutopilotOptions struct {
 	autopilot.Options
 	Membership func() (list serverlist.Membership, version wire.Zxid) // returns the active membership
-	// AmendView adds the replica's information, such as members' address changes, to the autopilot's input.
-	AmendView func(*autopilot.LeaderView)
-	OnChange  func()                  // called when a membership change is proposed
-	OnHealth  func(membership.Health) // called at each tick, for status and metrics
+	// CompleteLeaderView adds the replica's information, such as members' address changes, to the autopilot's input.
+	CompleteLeaderView func(*autopilot.LeaderView)
+	OnChange           func()                  // called when a membership change is proposed
+	OnHealth           func(membership.Health) // called at each tick, for status and metrics
 }
 
 // autopilotState is the leader's state for automatic membership changes.
@@ -39,11 +39,11 @@ type autopilotState struct {
 // changes are blocked.
 func (l *Leader) autopilotView() autopilot.LeaderView {
 	list, version := l.o.Autopilot.Membership()
-	v := autopilot.LeaderView{Now: l.now(), LastID: list.LastID, Paused: list.AutopilotPaused, NotFinal: !membership.ConfigIsFinal(version, l.zab.LastCommitted())}
+	v := autopilot.LeaderView{Now: l.now(), HighestAssignedID: list.LastID, Paused: list.AutopilotPaused, NeedsRemovedServers: !membership.ReconfigIsComplete(version, l.zab.LastCommitted())}
 	progress := l.zab.Stats().Progress
 	for _, s := range list.Servers {
 		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
-		v.LastID = max(v.LastID, s.ID)
+		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	slices.SortFunc(v.Members, func(a, b membership.Member) int { return int(a.ID - b.ID) })
 	_, earlier, _ := l.zab.ProposalClusterVersion()
@@ -55,8 +55,8 @@ func (l *Leader) autopilotView() autopilot.LeaderView {
 	case list.Groups.IsHierarchical():
 		v.BlockedReason = "the membership has groups or weights, so only reconfig can change it"
 	}
-	if l.o.Autopilot.AmendView != nil {
-		l.o.Autopilot.AmendView(&v)
+	if l.o.Autopilot.CompleteLeaderView != nil {
+		l.o.Autopilot.CompleteLeaderView(&v)
 	}
 	return v
 }
@@ -85,14 +85,14 @@ func (l *Leader) change(c actor.Context, change *autopilot.MembershipChange) {
 		servers = append(servers, strings.TrimSpace(m.Line()))
 	}
 	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).Msg("the leader proposes a membership change")
-	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})
+	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.asked)})
 }
 
-// receiveList dispatches the messages that concern membership changes.
-func (l *Leader) receiveList(c actor.Context) {
+// receiveMembership dispatches the messages that concern membership changes.
+func (l *Leader) receiveMembership(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *tree.MembershipInfo:
-		l.onServerList(c, m)
+		l.onMembershipInfo(c, m)
 	case *MembershipRequest:
 		l.onMembershipRequest(c, m)
 	}
@@ -105,12 +105,12 @@ func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 		return
 	}
 	v := l.autopilotView()
-	if holds := m.Kind == peermsg.RequestHold; holds || m.Kind == peermsg.RequestResume {
+	if holds := m.Kind == peermsg.RequestPauseAutopilot; holds || m.Kind == peermsg.RequestResumeAutopilot {
 		if v.Paused == holds {
 			c.Respond(&MembershipReply{ServerID: m.ID})
 			return
 		}
-		l.change(c, &autopilot.MembershipChange{Members: v.Members, LastID: v.LastID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
+		l.change(c, &autopilot.MembershipChange{Members: v.Members, HighestAssignedID: v.HighestAssignedID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
 		c.Respond(&MembershipReply{PendingReason: "a membership change is in progress"})
 		return
 	}

@@ -32,7 +32,7 @@ type Options struct {
 	Log, Tree              *actor.PID
 	InitialMembership      string                      // the membership in zoo.cfg, formatted like /zookeeper/config
 	ReconfigRules          serverlist.Rules            // validates the memberships that reconfig asks for
-	ExportSnapshot         Exporter                    // reads snapshots for learners that are far behind
+	ExportSnapshot         SnapshotExporter            // reads snapshots for learners that are far behind
 	SessionPassword        func(wire.SessionID) []byte // derives a session's password from its id; may be nil
 	TickTime               time.Duration
 	ContainerCheckInterval time.Duration // interval between sweeps for expired containers and TTL nodes; 0 disables them
@@ -47,31 +47,31 @@ type Options struct {
 	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
 }
 
-// probeEvery is how often the leader compares its tree's digest with those of its learners.
-const probeEvery = time.Second
+// digestCheckInterval is how often the leader compares its tree's digest with those of its learners.
+const digestCheckInterval = time.Second
 
 // Leader is the actor that drives the zab.Leader and sessions.Leader state machines, from one election to the next.
 type Leader struct {
-	o         Options
-	zab       *zab.Leader
-	outbox    *role.Outbox
-	effects   []zab.Effect
-	started   time.Time     // the origin of the monotonic clock; see now
-	every     time.Duration // interval between tick messages
-	sessions  *sessions.Leader
-	clients   *clients.Clients // handles the clients that are connected to this server
-	writes    *fair.WriteScheduler[request]
-	admission *admission.Controller // provides the policy by which writes are scheduled
-	turn      supervise.BatchFlusher
-	unsent    bool // the Zab state machine may have output that has not been flushed
-	over      bool
-	timers    map[any]*time.Timer // pending timers, keyed by the message that each sends
-	sending   map[wire.ServerID]*transfer
-	pinned    map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
-	upgrade   upgrade
-	refuses   bool          // whether writes were last logged as refused for lack of memory
-	reconfig  schema.Record // the reconfig request that is being validated
-	expiring  expiring
+	o            Options
+	zab          *zab.Leader
+	outbox       *role.Outbox
+	effects      []zab.Effect
+	started      time.Time     // the origin of the monotonic clock; see now
+	tickInterval time.Duration // interval between tick messages
+	sessions     *sessions.Leader
+	clients      *clients.Clients // handles the clients that are connected to this server
+	writes       *fair.WriteScheduler[request]
+	admission    *admission.Controller // provides the policy by which writes are scheduled
+	turn         supervise.BatchFlusher
+	unsent       bool // the Zab state machine may have output that has not been flushed
+	over         bool
+	timers       map[any]*time.Timer // pending timers, keyed by the message that each sends
+	sending      map[wire.ServerID]*transfer
+	pinned       map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
+	upgrade      upgrade
+	refuses      bool          // whether writes were last logged as refused for lack of memory
+	reconfig     schema.Record // the reconfig request that is being validated
+	expiring     expiring
 	autopilotState
 }
 
@@ -82,9 +82,9 @@ func New(o Options) *Leader {
 	s.Password, s.LocalSessions = o.SessionPassword, o.LocalSessions
 	l := &Leader{o: o, zab: z, sessions: s, clients: clients.New(0, o.Tree, o.LocalSessions),
 		started: time.Now(), writes: fair.NewWriteScheduler[request](),
-		every:  clients.ExpiryCheckInterval(o.TickTime),
-		timers: make(map[any]*time.Timer), sending: make(map[wire.ServerID]*transfer), pinned: make(map[wire.ServerID]func())}
-	l.outbox = role.NewOutbox(o.Senders).WithFlusher(&l.turn)
+		tickInterval: clients.ExpiryCheckInterval(o.TickTime),
+		timers:       make(map[any]*time.Timer), sending: make(map[wire.ServerID]*transfer), pinned: make(map[wire.ServerID]func())}
+	l.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&l.turn)
 	if o.Autopilot != nil {
 		l.pilot = autopilot.New(o.Autopilot.Options)
 	}
@@ -102,7 +102,7 @@ func (l *Leader) Receive(c actor.Context) {
 	case *tree.Applied:
 		l.onApplied(c, m)
 	case supervise.FlushBatch:
-		l.onEndOfTurn(c)
+		l.onBatchEnd(c)
 	case flushTimer:
 		l.step(c, zab.Flush{Now: l.now()})
 	case *role.Received:
@@ -130,11 +130,11 @@ func (l *Leader) Receive(c actor.Context) {
 	case sweepTime:
 		l.onSweepTime(c)
 	case *tree.MembershipInfo, *MembershipRequest:
-		l.receiveList(c)
+		l.receiveMembership(c)
 	case *responder.ExpiredNodes:
 		l.onReapable(c, m)
 	case probeTime:
-		l.onProbeTime(c)
+		l.onDigestCheck(c)
 	case *responder.Digest:
 		l.step(c, zab.OwnDigest{Zxid: m.Zxid, Value: m.Value})
 	case *txlog.AcceptedEpochSet:
@@ -187,7 +187,7 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
-	l.after(c, l.every, tick{})
+	l.after(c, l.tickInterval, tick{})
 	// Sample this server's memory before starting. Followers have not reported theirs yet, and the first proposals
 	// already need the memory flags.
 	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
@@ -228,9 +228,9 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 	}
 }
 
-// onEndOfTurn runs after a batch of mailbox messages. It proposes the writes that the batch brought, and sends all
+// onBatchEnd runs after a batch of mailbox messages. It proposes the writes that the batch brought, and sends all
 // buffered messages to other servers.
-func (l *Leader) onEndOfTurn(c actor.Context) {
+func (l *Leader) onBatchEnd(c actor.Context) {
 	l.unsent = false
 	l.step(c, zab.Flush{Now: l.now()})
 	l.outbox.Flush(c)
@@ -249,7 +249,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.Commit:
 		l.commit(c, f.Records)
 	case zab.ValidateReconfig:
-		l.onCheckServers(c, f)
+		l.onValidateReconfig(c, f)
 	case zab.ConfigChanged:
 		c.Send(c.Parent(), &role.ConfigChanged{ConfigChanged: f})
 	case zab.FlushWithin:
@@ -285,14 +285,14 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.over = true
 		l.outbox.Flush(c) // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt, SuspendCandidacy: f.SuspendCandidacy,
-			CarryOver: l.zab.CarryOver(), CreatedSessions: l.clients.End()})
+			CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End()})
 	}
 }
 
 // onServe asks the tree for all sessions, which the leader needs before it serves clients. The tree answers once it has
 // applied everything that earlier leaders committed. After an epoch rollover, onServe only records the new epoch.
 func (l *Leader) onServe(c actor.Context, f zab.Serve) {
-	if l.sessions.HasBegun() {
+	if l.sessions.IsInitialized() {
 		l.sessions.EnterEpoch(f.Epoch)
 		return
 	}
@@ -300,9 +300,9 @@ func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 }
 
 func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
-	effects := l.sessions.Begin(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions, TickInterval: l.every,
-		WallMillis: inject.Clock(c).UnixMilli()}, l.now(), nil)
-	l.after(c, probeEvery, probeTime{})
+	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
+		WallMillis: inject.ServerTime(c).UnixMilli()}, l.now(), nil)
+	l.after(c, digestCheckInterval, probeTime{})
 	if l.o.ContainerCheckInterval > 0 {
 		l.after(c, l.o.ContainerCheckInterval, sweepTime{})
 	}
@@ -312,7 +312,7 @@ func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 }
 
 func (l *Leader) onTick(c actor.Context) {
-	l.after(c, l.every, tick{})
+	l.after(c, l.tickInterval, tick{})
 	l.watchMemory(c)
 	l.writes.Tick(l.now())
 	l.step(c, zab.Tick{Now: l.now()})
@@ -326,23 +326,23 @@ func (l *Leader) onTick(c actor.Context) {
 
 func (l *Leader) onSweepTime(c actor.Context) {
 	l.after(c, l.o.ContainerCheckInterval, sweepTime{})
-	c.Request(l.o.Tree, &responder.FindExpiredNodes{NowMillis: inject.Clock(c).UnixMilli(), Max: l.o.MaxContainersPerCheck,
+	c.Request(l.o.Tree, &responder.FindExpiredNodes{NowMillis: inject.ServerTime(c).UnixMilli(), Max: l.o.MaxContainersPerCheck,
 		NeverUsedMillis: l.o.MaxNeverUsedInterval.Milliseconds()})
 }
 
 func (l *Leader) onReapable(c actor.Context, m *responder.ExpiredNodes) {
 	records := make([]schema.Record, len(m.Nodes))
 	for i := range m.Nodes {
-		records[i] = sessions.NewRequest(0, 0, &m.Nodes[i])
+		records[i] = sessions.NewInternalRecord(0, 0, &m.Nodes[i])
 	}
 	l.submit(c, records)
 }
 
-// onProbeTime starts the periodic digest comparison by asking the local tree for its digest. It skips the comparison if
+// onDigestCheck starts the periodic digest comparison by asking the local tree for its digest. It skips the comparison if
 // there are no learners.
-func (l *Leader) onProbeTime(c actor.Context) {
-	l.after(c, probeEvery, probeTime{})
+func (l *Leader) onDigestCheck(c actor.Context) {
+	l.after(c, digestCheckInterval, probeTime{})
 	if l.zab.Stats().Learners > 0 {
-		c.Request(l.o.Tree, &tree.DigestAt{})
+		c.Request(l.o.Tree, &tree.GetDigest{})
 	}
 }

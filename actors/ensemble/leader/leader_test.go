@@ -25,7 +25,7 @@ import (
 // receive returns the next message from a channel. The test fails unless it is a T.
 func receive[T any](t *testing.T, from <-chan any) T {
 	t.Helper()
-	m := wait.For(t, from)
+	m := wait.Receive(t, from)
 	v, ok := m.(T)
 	if !ok {
 		t.Fatalf("got %T %+v, want %T", m, m, v)
@@ -33,8 +33,8 @@ func receive[T any](t *testing.T, from <-chan any) T {
 	return v
 }
 
-// bench is a leader under test, with a log and a tree that record the messages they get.
-type bench struct {
+// fixture is a leader under test, with a log and a tree that record the messages they get.
+type fixture struct {
 	*testing.T
 	root      *actor.RootContext
 	leader    *actor.PID
@@ -42,9 +42,9 @@ type bench struct {
 	treePID   *actor.PID
 }
 
-func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, change func(*Options)) *bench {
+func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, change func(*Options)) *fixture {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
-	b := &bench{T: t, root: sys.Root, log: make(chan any, 1000), tree: make(chan any, 1000)}
+	b := &fixture{T: t, root: sys.Root, log: make(chan any, 1000), tree: make(chan any, 1000)}
 	record := func(to chan any) *actor.PID {
 		return sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 			if closing(c) {
@@ -106,10 +106,10 @@ func closing(c actor.Context) bool {
 	return false
 }
 
-func (b *bench) send(m any) { b.root.Send(b.leader, m) }
+func (b *fixture) send(m any) { b.root.Send(b.leader, m) }
 
 // records returns the next records that the log is asked to append.
-func (b *bench) records() (all []*schema.Record, committed wire.Zxid) {
+func (b *fixture) records() (all []*schema.Record, committed wire.Zxid) {
 	b.Helper()
 	m := receive[*txlog.Append](b.T, b.log)
 	for _, e := range m.Entries {
@@ -124,7 +124,7 @@ func (b *bench) records() (all []*schema.Record, committed wire.Zxid) {
 
 // written returns the next records that the leader appends to the log. It also reports them as durable, and waits until
 // they are committed.
-func (b *bench) written() (all []*schema.Record, committed wire.Zxid) {
+func (b *fixture) written() (all []*schema.Record, committed wire.Zxid) {
 	b.Helper()
 	all, committed = b.records()
 	b.send(&txlog.Durable{Zxid: all[len(all)-1].Zxid})
@@ -132,9 +132,9 @@ func (b *bench) written() (all []*schema.Record, committed wire.Zxid) {
 	return all, committed
 }
 
-// quiet checks that the messages sent so far have not made the leader send anything. It sends a sync through the same
+// expectIdle checks that the messages sent so far have not made the leader send anything. It sends a sync through the same
 // mailbox to find out when they have been handled.
-func (b *bench) quiet() {
+func (b *fixture) expectIdle() {
 	b.Helper()
 	b.send(&responder.Sync{Conn: 99})
 	if p := receive[*responder.AwaitZxid](b.T, b.tree); p.Request.(*responder.Sync).Conn != 99 || len(b.log) != 0 {
@@ -166,7 +166,7 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 			t.Errorf("record %d: %+v; want the request with its zxid, the current time and one identity", i, r)
 		}
 	}
-	b.quiet() // nothing is committed before it is durable
+	b.expectIdle() // nothing is committed before it is durable
 	b.send(&txlog.Durable{Zxid: wire.MakeZxid(4, 12)})
 	c := receive[*tree.Commit](t, b.tree)
 	if len(c.Records) != 2 || c.Records[1].Zxid != wire.MakeZxid(4, 12) || c.Records[0].Request == nil {
@@ -213,7 +213,7 @@ func TestLeader_SyncWaitsForTheLastProposedZxid(t *testing.T) {
 }
 
 // admit attaches a connection, and returns the message that the tree gets.
-func (b *bench) admit(conn watch.ConnID, session wire.SessionID) *responder.Attach {
+func (b *fixture) admit(conn watch.ConnID, session wire.SessionID) *responder.Attach {
 	b.Helper()
 	b.send(&sessions.Admit{Conn: uint64(conn), Session: session, TimeoutMillis: 4000, Password: []byte("secret"), Auth: []wire.ID{{Scheme: "ip", ID: "x"}}})
 	return receive[*responder.Attach](b.T, b.tree)
@@ -256,7 +256,7 @@ func TestLeader_IgnoresWritesFromSupersededConnections(t *testing.T) {
 		t.Errorf("got %d records: %+v; want cxids 3 and 4", len(r), r)
 	}
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(old.Session, old.Generation, 5)}})
-	b.quiet()
+	b.expectIdle()
 }
 
 // TestLeader_RefusesClosedSessions: the leader refuses to resume a closed session, since the client's server may not
@@ -271,7 +271,7 @@ func TestLeader_RefusesClosedSessions(t *testing.T) {
 	if m := receive[*responder.RefuseSession](t, b.tree); m.Conn != 1 {
 		t.Errorf("got %+v; want connection 1 refused", m)
 	}
-	b.quiet()
+	b.expectIdle()
 }
 
 // TestLeader_ExpiresSilentSessions: silent sessions expire exactly once, whether they are new or from earlier epochs.
@@ -299,7 +299,7 @@ func TestLeader_ExpiresSilentSessions(t *testing.T) {
 	closing.Op = wire.OpCloseSession
 	b.send(&sessions.Submit{Requests: []schema.Record{closing}})
 	b.written()
-	b.quiet()
+	b.expectIdle()
 }
 
 // TestLeader_ClosesExpiredSessionsInBatches: sessions that expire together are closed in batches whose size the tree chooses.
@@ -343,5 +343,5 @@ func TestLeader_ProposesNoEmptyBatch(t *testing.T) {
 	b := newBench(t, 0, nil, nil)
 	b.send(&responder.ExpiredNodes{})
 	b.send(&sessions.Submit{})
-	b.quiet()
+	b.expectIdle()
 }

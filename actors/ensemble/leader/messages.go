@@ -49,7 +49,7 @@ type (
 	// snapshot are retained for the learner until release is called. After an incomplete transfer, release is nil.
 	exported struct {
 		peer    wire.ServerID
-		join    peermsg.JoinID
+		join    peermsg.JoinAttemptID
 		release func()
 		err     error
 	}

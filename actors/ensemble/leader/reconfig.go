@@ -16,25 +16,25 @@ import (
 	"troupe/wire/schema"
 )
 
-// onCheckServers starts validating a reconfig. It asks the tree for the current membership, and whether the client may
+// onValidateReconfig starts validating a reconfig. It asks the tree for the current membership, and whether the client may
 // change it. The tree has applied all earlier records by the time it answers.
-func (l *Leader) onCheckServers(c actor.Context, f zab.ValidateReconfig) {
+func (l *Leader) onValidateReconfig(c actor.Context, f zab.ValidateReconfig) {
 	l.reconfig = f.Request
 	c.Request(l.o.Tree, &tree.GetMembership{Auth: f.Request.Auth})
 }
 
-// onServerList validates the reconfig against the current membership, and computes the new one.
-func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
+// onMembershipInfo validates the reconfig against the current membership, and computes the new one.
+func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	from := cmp.Or(m.Membership, l.o.InitialMembership)
 	// The leader itself has requested this reconfig, not a client.
 	own := l.asked != nil && l.reconfig.Request == l.asked
-	v := zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
+	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
 	reconfigure := serverlist.Reconfigure
-	asKeeper := ok && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeper != 0)
+	asKeeper := ok && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeperClient != 0)
 	if asKeeper {
-		reconfigure, v.Denied = serverlist.ReconfigureAsKeeper, v.Denied && !l.o.ReconfigRules.KeeperSkipsACL
+		reconfigure, v.Denied = serverlist.ReconfigureKeeperStyle, v.Denied && !l.o.ReconfigRules.KeeperReconfigSkipsACL
 	}
 	switch {
 	case err != nil || !ok:
@@ -68,5 +68,5 @@ func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
 // own. The first request to add one therefore fails; storing the membership lets the retry succeed.
 func (l *Leader) storeMembership(c actor.Context, list string, version wire.Zxid) {
 	l.asked = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
-	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})
+	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.asked)})
 }

@@ -50,7 +50,7 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 		case sessions.Propose:
 			l.submit(c, f.Requests)
 		case sessions.VerifyLeader:
-			l.step(c, zab.Sync{Ticket: f.PendingRequest})
+			l.step(c, zab.Sync{Token: f.PendingRequest})
 		case sessions.Send:
 			if f.To == l.o.Zab.Self {
 				l.clients.ForwardAnswer(c, f.Message)
@@ -62,14 +62,14 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 }
 
 func (l *Leader) submit(c actor.Context, records []schema.Record) {
-	l.step(c, zab.Submit{Requests: records, NowMillis: inject.Clock(c).UnixMilli()})
+	l.step(c, zab.Submit{Requests: records, NowMillis: inject.ServerTime(c).UnixMilli()})
 }
 
 // onSyncPoint answers a sync request with the last zxid that had been proposed when the request arrived.
 func (l *Leader) onSyncPoint(c actor.Context, f zab.SyncPoint) {
-	if t, ok := f.Ticket.(*sessions.PendingRequest); ok {
+	if t, ok := f.Token.(*sessions.PendingRequest); ok {
 		l.performSessions(c, l.sessions.OnLeaderVerified(t, f.Zxid, l.now(), nil))
 		return
 	}
-	c.Send(l.o.Tree, &responder.AwaitZxid{Request: f.Ticket, Zxid: f.Zxid})
+	c.Send(l.o.Tree, &responder.AwaitZxid{Request: f.Token, Zxid: f.Zxid})
 }

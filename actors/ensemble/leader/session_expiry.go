@@ -31,13 +31,13 @@ func (l *Leader) onExpiring(c actor.Context, m any) {
 }
 
 // closeExpired proposes to close expired sessions.
-func (l *Leader) closeExpired(c actor.Context, over []wire.SessionID) {
-	if len(over) == 0 {
+func (l *Leader) closeExpired(c actor.Context, expired []wire.SessionID) {
+	if len(expired) == 0 {
 		return
 	}
-	clients.LogExpired(&l.o.Logger, "session expired", over)
-	l.o.OnExpired(len(over))
-	l.expiring.sessions = append(l.expiring.sessions, over...)
+	clients.LogExpired(&l.o.Logger, "session expired", expired)
+	l.o.OnExpired(len(expired))
+	l.expiring.sessions = append(l.expiring.sessions, expired...)
 	l.closeNext(c)
 }
 
@@ -53,12 +53,12 @@ func (l *Leader) onExpiryBatch(c actor.Context, m *responder.ExpiryBatch) {
 	x := &l.expiring
 	next := x.sessions[:m.Sessions]
 	x.sessions = x.sessions[m.Sessions:]
-	l.submit(c, sessions.Close(next))
+	l.submit(c, sessions.CloseSessionRecords(next))
 	c.Send(l.o.Tree, &responder.AwaitZxid{Request: &tree.Drain{Actor: c.Self()}, Zxid: l.zab.LastProposed()})
 }
 
 func (l *Leader) onExpire(c actor.Context, m *ExpireSessions) {
-	over := l.sessions.Expire(m.Session, m.MaxTimeout, l.every)
+	over := l.sessions.Expire(m.Session, m.MaxTimeout, l.tickInterval)
 	l.closeExpired(c, over)
-	c.Respond(&Expired{Sessions: over, NotReady: !l.sessions.HasBegun()})
+	c.Respond(&Expired{Sessions: over, NotReady: !l.sessions.IsInitialized()})
 }

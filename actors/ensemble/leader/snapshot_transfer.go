@@ -33,13 +33,13 @@ type SnapshotExport interface {
 	Close()
 }
 
-// Exporter opens a SnapshotExport. The WAL entries after the snapshot are retained until release is called; release is
+// SnapshotExporter opens a SnapshotExport. The WAL entries after the snapshot are retained until release is called; release is
 // idempotent.
-type Exporter func() (e SnapshotExport, release func(), err error)
+type SnapshotExporter func() (e SnapshotExport, release func(), err error)
 
 // transfer is a snapshot that is being sent to a learner.
 type transfer struct {
-	join    peermsg.JoinID
+	join    peermsg.JoinAttemptID
 	credits chan struct{}
 	stop    chan struct{}
 }
@@ -78,7 +78,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 	}()
 	l.o.Logger.Info().Str("code", "snapshot_send_started").Int64("server", int64(f.Peer)).Stringer("zxid", e.Zxid()).Int64("bytes", e.EstimatedBytes()).
 		Msg("sending a snapshot to a server that is far behind")
-	send(&peermsg.SnapshotBegin{JoinID: f.JoinID, Zxid: e.Zxid(), Digest: e.Digest(), Bytes: uint64(e.EstimatedBytes())})
+	send(&peermsg.SnapshotBegin{JoinAttemptID: f.JoinID, Zxid: e.Zxid(), Digest: e.Digest(), Bytes: uint64(e.EstimatedBytes())})
 	for {
 		select {
 		case <-t.stop:
@@ -91,7 +91,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 		if err != nil {
 			return nil, err
 		}
-		send(&peermsg.SnapshotChunk{JoinID: f.JoinID, Last: done, Data: chunk})
+		send(&peermsg.SnapshotChunk{JoinAttemptID: f.JoinID, Last: done, Data: chunk})
 		if done {
 			return unpin, nil
 		}
@@ -100,7 +100,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 
 // onCredit handles a learner's acknowledgement of a snapshot chunk, which allows one more chunk to be sent.
 func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
-	if t := l.sending[from]; t != nil && t.join == m.JoinID {
+	if t := l.sending[from]; t != nil && t.join == m.JoinAttemptID {
 		select {
 		case t.credits <- struct{}{}:
 		default: // ignore acknowledgements beyond the number of chunks sent
@@ -127,7 +127,7 @@ func (l *Leader) onExported(c actor.Context, m *exported) {
 	delete(l.sending, m.peer)
 	if m.err != nil {
 		l.o.Logger.Error().Str("code", "snapshot_send_failed").Err(m.err).Int64("server", int64(m.peer)).Msg("cannot send a snapshot")
-		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinID: m.join, Reason: fmt.Sprintf("the follower's snapshot could not be sent: %v", m.err)})
+		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinAttemptID: m.join, Reason: fmt.Sprintf("the follower's snapshot could not be sent: %v", m.err)})
 		l.step(c, zab.PeerDisconnected{Peer: m.peer})
 	}
 }

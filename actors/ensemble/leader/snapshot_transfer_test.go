@@ -64,13 +64,13 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 // snapshot arrives. Otherwise it would not quarantine its own data.
 func TestTransfer_SnapshotDoesNotOvertakeEarlierMessages(t *testing.T) {
 	s := actortest.New(t)
-	senders, servers := s.Senders(2)
+	senders, servers := s.FakePeerSenders(2)
 	l := New(Options{Senders: senders, ExportSnapshot: func() (SnapshotExport, func(), error) { return &twoChunks{}, func() {}, nil }})
 	checked := make(chan struct{})
 	s.Start("leader", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(zab.SendSnapshot); ok {
-				l.outbox.Send(c, m.Peer, &peermsg.LogDiverged{JoinID: m.JoinID})
+				l.outbox.Send(c, m.Peer, &peermsg.LogDiverged{JoinAttemptID: m.JoinID})
 				l.beginTransfer(c, m)
 				<-checked // block the actor, so that it cannot flush its outbox later
 			}
@@ -79,7 +79,7 @@ func TestTransfer_SnapshotDoesNotOvertakeEarlierMessages(t *testing.T) {
 	s.SendToActor(zab.SendSnapshot{Peer: 2, JoinID: 7})
 	first := actortest.NextMessage[*role.Send](servers[2])
 	close(checked)
-	m, err := peermsg.UnpackPeer(first.Messages[0])
+	m, err := peermsg.UnpackMessage(first.Messages[0])
 	if _, forked := m.(*peermsg.LogDiverged); !forked || err != nil {
 		t.Errorf("first message = %T, %v; want LogDiverged", m, err)
 	}

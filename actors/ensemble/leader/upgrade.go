@@ -8,9 +8,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// restartTime is how long the same servers may block a cluster version upgrade before the leader logs their ids. It is
+// upgradeLogDelay is how long the same servers may block a cluster version upgrade before the leader logs their ids. It is
 // long enough for a server to restart.
-const restartTime = 15 * time.Second
+const upgradeLogDelay = 15 * time.Second
 
 // upgrade records which servers keep the cluster version from being raised.
 type upgrade struct {
@@ -25,7 +25,7 @@ func (l *Leader) watchUpgrade() {
 	u := &l.upgrade
 	clusterVersion, earlier, absent := l.zab.ProposalClusterVersion()
 	if len(earlier)+len(absent) == 0 {
-		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionHeld()
+		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionPinned()
 		if held && !u.held {
 			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
 				Msg("the cluster version is held by upgrade.autoFinalize=false: a rollback is possible until 'troupe ensemble finalize'")
@@ -36,7 +36,7 @@ func (l *Leader) watchUpgrade() {
 	if servers := fmt.Sprint(earlier, absent); servers != u.servers {
 		*u = upgrade{servers: servers, since: l.now()}
 	}
-	if u.logged || l.now()-u.since < restartTime {
+	if u.logged || l.now()-u.since < upgradeLogDelay {
 		return
 	}
 	u.logged = true

@@ -24,7 +24,7 @@ func TestLeader_LogsWhichServersBlockAnUpgrade(t *testing.T) {
 		t.Errorf("the leader logged too early: %s", &log)
 	}
 	for range 3 {
-		l.started = l.started.Add(-restartTime)
+		l.started = l.started.Add(-upgradeLogDelay)
 		l.watchUpgrade()
 	}
 	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `"absent":[2,300]`) {

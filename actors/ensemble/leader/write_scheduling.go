@@ -34,7 +34,7 @@ func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Reco
 		return
 	}
 	last := &records[len(records)-1] // the first record may be a createSession, which has no auth identities
-	w := fair.Write{Origin: r.from, Session: last.Session, Auth: last.Auth, Cost: fair.WriteCost(records), Contended: l.admission.Contended()}
+	w := fair.Write{Origin: r.from, Session: last.Session, Auth: last.Auth, Cost: fair.WriteCost(records), Contended: l.admission.IsContended()}
 	if l.writes.Submit(w, r, l.admission.Policy(), l.now()) {
 		l.proceed(c, r)
 	}
@@ -45,13 +45,13 @@ func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Reco
 // those writes is processed at once.
 func (l *Leader) scheduleSync(c actor.Context, r request) {
 	q, forwarded := r.message.(*peermsg.SyncRequest)
-	if forwarded && sessions.IsIndependentSync(q) || responder.CanOvertakeWrites(r.message) || l.writes.Barrier(r.from, r) {
+	if forwarded && sessions.HasNoPendingWrites(q) || responder.CanOvertakeWrites(r.message) || l.writes.Barrier(r.from, r) {
 		l.proceed(c, r)
 	}
 }
 
 func (l *Leader) onApplied(c actor.Context, m *tree.Applied) {
-	if again := l.writes.Applied(m.Zxid, l.now()); again > 0 {
+	if again := l.writes.OnApplied(m.Zxid, l.now()); again > 0 {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(again, func() { root.Send(self, m) })
 	}
@@ -60,7 +60,7 @@ func (l *Leader) onApplied(c actor.Context, m *tree.Applied) {
 
 // flushWrites proposes all queued writes, and queues no later ones, because this server is about to stop accepting any.
 func (l *Leader) flushWrites(c actor.Context) {
-	l.writes.Flush()
+	l.writes.DisableLimit()
 	l.proceedQueued(c)
 }
 
@@ -82,13 +82,13 @@ func (l *Leader) proceed(c actor.Context, r request) {
 	case peermsg.PeerMessage:
 		l.onRequest(c, r.from, m)
 	default:
-		l.step(c, zab.Sync{Ticket: m})
+		l.step(c, zab.Sync{Token: m})
 	}
 	if last := l.zab.LastProposed(); last != before {
-		l.writes.Proposed(last)
+		l.writes.OnProposed(last)
 		l.step(c, zab.Forwarded{From: r.from})
 	} else {
-		l.writes.Proposed(0)
+		l.writes.OnProposed(0)
 	}
 }
 
@@ -96,7 +96,7 @@ func (l *Leader) proceed(c actor.Context, r request) {
 func (l *Leader) commit(c actor.Context, records []schema.Record) {
 	l.clients.OnCommitted(records)
 	m := &tree.Commit{Records: records}
-	if l.writes.Tracking() {
+	if l.writes.HasWritesInFlight() {
 		m.ReplyTo = c.Self()
 	}
 	c.Send(l.o.Tree, m)

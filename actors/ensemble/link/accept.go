@@ -29,10 +29,10 @@ const (
 
 // connLimiter tracks inbound connections, and limits the number of those that have not completed the handshake.
 type connLimiter struct {
-	mu      sync.Mutex
-	open    map[*inboundConn]bool
-	waiting [2]int       // connections in the handshake: [0] from unknown hosts, [1] from members
-	asking  atomic.Int32 // connections from unknown hosts that wait for a DNS lookup
+	mu          sync.Mutex
+	open        map[*inboundConn]bool
+	waiting     [2]int       // connections in the handshake: [0] from unknown hosts, [1] from members
+	awaitingDNS atomic.Int32 // connections from unknown hosts that wait for a DNS lookup
 }
 
 func (g *connLimiter) closeAll() {
@@ -102,11 +102,11 @@ func (n *Network) admit(a *inboundConn) error {
 // further one gets false at once.
 func (n *Network) fromServer(ip netip.Addr, known bool) bool {
 	if !known {
-		if n.connLimiter.asking.Add(1) > maxUnknownHosts {
-			n.connLimiter.asking.Add(-1)
+		if n.connLimiter.awaitingDNS.Add(1) > maxUnknownHosts {
+			n.connLimiter.awaitingDNS.Add(-1)
 			return false
 		}
-		defer n.connLimiter.asking.Add(-1)
+		defer n.connLimiter.awaitingDNS.Add(-1)
 	}
 	return n.names.has(ip, true)
 }
@@ -192,7 +192,7 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 		}
 	}
 	if err != nil {
-		if t.n.done.Err() == nil && !a.gaveUp(err) && !errors.Is(err, credentials.ErrConnDispatched) {
+		if t.n.done.Err() == nil && !a.closedSilently(err) && !errors.Is(err, credentials.ErrConnDispatched) {
 			t.n.counters.RejectedConns.Add(1)
 			t.n.logRefusal(a, "connection refused", err)
 		}
@@ -201,9 +201,9 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 	return c, a, nil
 }
 
-// gaveUp reports whether the peer closed the connection without sending anything. This is normal: a peer that dials
+// closedSilently reports whether the peer closed the connection without sending anything. This is normal: a peer that dials
 // several times in parallel keeps only the first connection (see connect).
-func (a *inboundConn) gaveUp(err error) bool {
+func (a *inboundConn) closedSilently(err error) bool {
 	return a.read.Load() == 0 && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET))
 }
 

@@ -107,7 +107,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	b.publish()
 	a.link(3, setup{})
 	b.link(1, setup{})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 	for _, c := range all {
 		_ = c.Close()
@@ -181,7 +181,7 @@ func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	// A timeout longer than the test waits, so that it never fires.
 	a := f.start(t, 1, []wire.ServerID{2, 3, 4}, setup{timeout: time.Minute})
 	b := f.start(t, 2, []wire.ServerID{1, 3, 4}, setup{timeout: time.Minute})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	f.blackhole(1, 4, true)
 	f.setAddress(4, closedPort(t))
 	silent := raw(t, a)
@@ -221,7 +221,7 @@ func TestNetwork_DialsFromLocalAddress(t *testing.T) {
 		}
 	}}
 	a, b := f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	if from := a.inbound(2).conn.RemoteAddr().String(); !strings.HasPrefix(from, "127.0.0.5:") {
 		t.Errorf("source address = %v, want 127.0.0.5", from)
 	}
@@ -234,7 +234,7 @@ func TestNetwork_FallsBackFromUnusableLocalAddress(t *testing.T) {
 	for _, address := range []string{"192.0.2.1", "::1"} {
 		f := newTestNetwork()
 		o := setup{change: func(o *NetworkOptions) { o.Dial, o.LocalAddress = nil, address }}
-		meet(t, f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o))
+		awaitLinkUp(t, f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o))
 	}
 }
 
@@ -245,7 +245,7 @@ func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }})}}
 	t.Cleanup(n.o.Resolver.Close)
 	n.names.init(n)
-	n.SetServer(2, "somebody.example:1")
+	n.SetPeerAddress(2, "somebody.example:1")
 	return n
 }
 
@@ -261,7 +261,7 @@ func TestKnownHosts_IncludeServerAddedDuringDNSLookup(t *testing.T) {
 	})
 	_, done := n.names.lookup()
 	receive(t, "a name server is asked", begun)
-	n.SetServer(3, "127.0.0.9:1")
+	n.SetPeerAddress(3, "127.0.0.9:1")
 	close(added)
 	receive(t, "the lookup ends", done)
 	if !n.names.has(netip.MustParseAddr("127.0.0.9"), true) {
@@ -273,7 +273,7 @@ func TestKnownHosts_IncludeServerAddedDuringDNSLookup(t *testing.T) {
 func TestKnownHosts_LookupCompletesDespiteMembershipChanges(t *testing.T) {
 	var n *Network
 	n = withResolver(t, func(context.Context) (net.Conn, error) {
-		n.SetServer(3, "127.0.0.9:1")
+		n.SetPeerAddress(3, "127.0.0.9:1")
 		return nil, syscall.ECONNREFUSED
 	})
 	known := make(chan bool, 1)

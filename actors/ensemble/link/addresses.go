@@ -17,7 +17,7 @@ func (n *Network) Resolver() *resolver.Resolver { return n.o.Resolver }
 // Address returns the address at which a server is dialed; "" if the server is unknown.
 func (n *Network) Address(id wire.ServerID) string { return n.address(id) }
 
-// OverrideAddress overrides the address at which a peer is dialed, until SetServer changes its listed address.
+// OverrideAddress overrides the address at which a peer is dialed, until SetPeerAddress changes its listed address.
 func (n *Network) OverrideAddress(id wire.ServerID, address string) {
 	if p := n.peers.relocate(id, address); p != nil {
 		n.names.expire()
@@ -33,11 +33,11 @@ func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 	return nil
 }
 
-// Advertise sets the address that this server announces in its handshakes, in place of its address in the membership.
-func (n *Network) Advertise(address string) { n.advertised.Store(&address) }
+// SetAdvertisedAddress sets the address that this server announces in its handshakes, in place of its address in the membership.
+func (n *Network) SetAdvertisedAddress(address string) { n.advertised.Store(&address) }
 
-// Advertised returns the address that this server announces in its handshakes, or "" if none has been set.
-func (n *Network) Advertised() string {
+// AdvertisedAddress returns the address that this server announces in its handshakes, or "" if none has been set.
+func (n *Network) AdvertisedAddress() string {
 	if address := n.advertised.Load(); address != nil {
 		return *address
 	}
@@ -46,7 +46,7 @@ func (n *Network) Advertised() string {
 
 // Port returns the quorum port on which this server listens.
 func (n *Network) Port() string {
-	if port := n.claimed.Load(); port != nil {
+	if port := n.extraPort.Load(); port != nil {
 		return *port
 	}
 	return strconv.Itoa(n.addr.(*net.TCPAddr).Port)
@@ -62,13 +62,13 @@ func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 			ports = append(ports, port)
 		}
 	}
-	if n.claimed.Load() != nil || slices.Contains(ports, n.Port()) {
+	if n.extraPort.Load() != nil || slices.Contains(ports, n.Port()) {
 		return
 	}
 	for _, port := range ports {
 		// A port that cannot be bound is assumed to belong to another server on this machine.
 		if l, err := net.Listen(n.network(), ":"+port); err == nil {
-			n.claimed.Store(&port)
+			n.extraPort.Store(&port)
 			n.o.Log.Info().Str("code", "quorum_port_discovered").Str("port", port).Msg("listening on the quorum port that discovery lists for this machine")
 			go func() { _ = n.server.Serve(l) }() // Serve returns when the gRPC server stops
 			return

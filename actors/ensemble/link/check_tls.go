@@ -17,5 +17,5 @@ func CheckTLS(ctx context.Context, q *config.QuorumTLS, hosts []string) error {
 	}
 	s := AuthByCertificates(own)
 	s.anyName, s.noReverse = q.AnyName, q.NoReverseLookup
-	return tlsserver.Handshake(ctx, s.config(true, hosts), s.config(false, nil))
+	return tlsserver.LoopbackHandshake(ctx, s.config(true, hosts), s.config(false, nil))
 }

@@ -13,7 +13,7 @@ import (
 // CompareMemberships compares two memberships. It returns the number of servers that vote in only one of them, and a description
 // of all differences, "" if there are none. If the voter sets differ by at most one server, any two of their quorums
 // intersect.
-func CompareMemberships(mine, theirs []peermsg.Member) (voters int, differences string) {
+func CompareMemberships(mine, theirs []peermsg.Member) (differingVoters int, differences string) {
 	a, b := memberRoles(mine), memberRoles(theirs)
 	all := maps.Clone(a)
 	maps.Copy(all, b)
@@ -23,11 +23,11 @@ func CompareMemberships(mine, theirs []peermsg.Member) (voters int, differences 
 			continue
 		}
 		if a[id] == voter || b[id] == voter {
-			voters++
+			differingVoters++
 		}
 		found = append(found, fmt.Sprintf("server %d is %s here and %s there", id, a[id], b[id]))
 	}
-	return voters, strings.Join(found, ", ")
+	return differingVoters, strings.Join(found, ", ")
 }
 
 // memberRole is a server's role in a membership.

@@ -19,6 +19,6 @@ func TestPanic_LinkReconnectsAfterItsActorIsRestarted(t *testing.T) {
 	a.system.Root.Stop(a.links[2].pid)
 	receive(t, "down there", b.links[1].downs)
 	a.link(2, setup{})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 }

@@ -24,11 +24,11 @@ type RejectedError struct{ Reason string }
 
 func (r *RejectedError) Error() string { return r.Reason }
 
-// notListed is a substring of the error with which every release rejects a non-member. Peers match on it, so it is part
+// nonMemberErrorText is a substring of the error with which every release rejects a non-member. Peers match on it, so it is part
 // of the protocol and must not change.
-const notListed = "is not in the list of server"
+const nonMemberErrorText = "is not in the list of server"
 
-func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, notListed) }
+func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, nonMemberErrorText) }
 
 // dial is gRPC's dialer. It connects to the server with the given logical name (see nameOf).
 func (n *Network) dial(ctx context.Context, name string) (net.Conn, error) {
@@ -92,7 +92,7 @@ func (p *peerConn) dialFailed(err error) {
 	var late net.Error
 	p.mu.Lock()
 	if errors.As(err, &late) && late.Timeout() {
-		p.slow = min(p.slow+1, maxTimeoutDoublings)
+		p.dialTimeouts = min(p.dialTimeouts+1, maxTimeoutDoublings)
 	}
 	if p.failing.IsZero() {
 		p.failing = time.Now()
@@ -120,7 +120,7 @@ func (p *peerConn) countDial() int {
 func (p *peerConn) dialTimeout() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return stepTimeout << p.slow
+	return stepTimeout << p.dialTimeouts
 }
 
 // open is the gRPC client interceptor that wraps each outbound stream of Proto.Actor's remote in an outStream.

@@ -28,13 +28,13 @@ type DiscoveryCaller struct {
 	Authenticated bool // the caller has authenticated with the quorum secret or a certificate
 }
 
-// OnNodeInfo sets the handler of discovery requests. The handler may take a few seconds.
-func (n *Network) OnNodeInfo(f func(context.Context, DiscoveryCaller) peermsg.NodeInfo) {
+// SetDiscoveryHandler sets the handler of discovery requests. The handler may take a few seconds.
+func (n *Network) SetDiscoveryHandler(f func(context.Context, DiscoveryCaller) peermsg.NodeInfo) {
 	n.onNodeInfo.Store(&f)
 }
 
-// OnHealth sets the function that answers health checks.
-func (n *Network) OnHealth(f func() peermsg.Health) { n.onHealth.Store(&f) }
+// SetHealthHandler sets the function that answers health checks.
+func (n *Network) SetHealthHandler(f func() peermsg.Health) { n.onHealth.Store(&f) }
 
 // serveDiscovery reads one discovery request from a connection, and responds to it.
 func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
@@ -60,7 +60,7 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	case info.HealthCheck && health != nil:
 		h := (*health)()
 		answer.Health = &h
-	case info.Lineage != nil && probe != nil:
+	case info.SplitBrainInfo != nil && probe != nil:
 		answer = (*probe)(q)
 	case f != nil:
 		answer = (*f)(ctx, q)

@@ -16,7 +16,7 @@ import (
 
 func TestDiscovery_CallerThatTimesOutIsNotReportedAsRejected(t *testing.T) {
 	n := newTestNetwork().listen(t, 1, []wire.ServerID{2}, setup{security: secret(t, aSecret)}).net
-	n.OnNodeInfo(func(context.Context, DiscoveryCaller) peermsg.NodeInfo { return peermsg.NodeInfo{} })
+	n.SetDiscoveryHandler(func(context.Context, DiscoveryCaller) peermsg.NodeInfo { return peermsg.NodeInfo{} })
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

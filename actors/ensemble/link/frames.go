@@ -38,8 +38,8 @@ const (
 	// flowWindow is the size of HTTP/2's flow-control window. Unless it is fixed, gRPC estimates the bandwidth-delay
 	// product, which on a quiet stream costs a ping and two more packets per message.
 	flowWindow = maxBatch
-	// DefaultMaxMessage is the maximum size of a peer message in bytes, unless the receiver's Hello sets another limit.
-	DefaultMaxMessage = 80 << 20
+	// DefaultMaxMessageBytes is the maximum size of a peer message in bytes, unless the receiver's Hello sets another limit.
+	DefaultMaxMessageBytes = 80 << 20
 )
 
 var errBadFrame = errors.New("malformed frame")

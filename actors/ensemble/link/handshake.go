@@ -27,10 +27,10 @@ func (l *Link) dial() {
 }
 
 // sendHello sends the handshake message, which describes this server, carries its nonce and echoes the peer's nonce.
-func (l *Link) sendHello() { l.answer(l.theirs.Nonce) }
+func (l *Link) sendHello() { l.sendHelloEchoing(l.theirs.Nonce) }
 
-// answer sends a handshake message (Hello) that echoes the given nonce of the peer.
-func (l *Link) answer(echo uint64) {
+// sendHelloEchoing sends a handshake message (Hello) that echoes the given nonce of the peer.
+func (l *Link) sendHelloEchoing(echo uint64) {
 	h := l.hello()
 	h.EchoedNonce = echo
 	l.maxMessage, l.echoed = h.MaxMessageBytes, h.EchoedNonce
@@ -45,13 +45,13 @@ func packHello(h *peermsg.Hello) []byte {
 // link's protocol limits.
 func (l *Link) hello() peermsg.Hello {
 	h := l.o.Hello()
-	h.Server, h.Address = l.o.Network.o.Self, cmp.Or(l.o.Network.Advertised(), h.Address)
+	h.Server, h.Address = l.o.Network.o.Self, cmp.Or(l.o.Network.AdvertisedAddress(), h.Address)
 	h.Nonce, h.EchoedNonce = l.id, l.theirs.Nonce
 	if h.LinkVersions == (peermsg.VersionRange{}) {
 		h.LinkVersions = peermsg.VersionRange{Low: minLinkVersion, High: maxLinkVersion}
 	}
 	if h.MaxMessageBytes == 0 {
-		h.MaxMessageBytes = DefaultMaxMessage
+		h.MaxMessageBytes = DefaultMaxMessageBytes
 	}
 	return h
 }
@@ -67,14 +67,14 @@ func (g *gotHello) decide(err error) {
 
 func (l *Link) onConnected(c actor.Context) {
 	l.connected, l.echoed, l.since = true, 0, l.clock.now
-	l.reached(c, true)
+	l.notifyReachable(c, true)
 	if !l.leaving {
 		l.sendHello()
 	}
 }
 
-// reached calls Options.OnReachable, if set, to report that the outbound stream has opened or closed.
-func (l *Link) reached(c actor.Context, open bool) {
+// notifyReachable calls Options.OnReachable, if set, to report that the outbound stream has opened or closed.
+func (l *Link) notifyReachable(c actor.Context, open bool) {
 	if l.o.OnReachable != nil {
 		l.o.OnReachable(c, open)
 	}
@@ -224,15 +224,15 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 		l.adjustBackoff()
 	}
 	l.connected, l.echoed, l.id = false, 0, randomID()
-	l.reached(c, false)
+	l.notifyReachable(c, false)
 	if l.leaving {
 		return
 	}
 	wait := l.backoff
 	if refused {
 		wait = retryRefused
-		if l.o.OnNotMember != nil && refusal.unlisted() {
-			l.o.OnNotMember(c)
+		if l.o.OnRejectedAsNonMember != nil && refusal.unlisted() {
+			l.o.OnRejectedAsNonMember(c)
 		}
 		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Peer, refusal))
 		if l.refused.isNew(why.Error()) {

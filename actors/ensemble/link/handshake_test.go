@@ -44,8 +44,8 @@ func TestCompareMemberships_CountsDifferingVoters(t *testing.T) {
 	}
 }
 
-// twoWith starts two servers. f changes the Hello of the second.
-func twoWith(t *testing.T, f func(*peermsg.Hello)) (a, b *testServer) {
+// startPairWithHello starts two servers. f changes the Hello of the second.
+func startPairWithHello(t *testing.T, f func(*peermsg.Hello)) (a, b *testServer) {
 	t.Helper()
 	n := newTestNetwork()
 	a, b = n.listen(t, 1, []wire.ServerID{2}, setup{}), n.listen(t, 2, []wire.ServerID{1}, setup{})
@@ -79,7 +79,7 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var right peermsg.Hello
-			a, b := twoWith(t, func(h *peermsg.Hello) { right = *h; c.wrong(h) })
+			a, b := startPairWithHello(t, func(h *peermsg.Hello) { right = *h; c.wrong(h) })
 			a.log.has(t, append(c.words, `"peer":2`)...)
 			b.log.has(t, append(c.words, `"peer":1`)...)
 			for _, s := range []*testServer{a, b} {
@@ -88,7 +88,7 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 				}
 			}
 			b.hello.Store(&right)
-			meet(t, a, b)
+			awaitLinkUp(t, a, b)
 			exchange(t, a, b)
 		})
 	}
@@ -98,7 +98,7 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 // them logs both texts once.
 func TestLink_LogsRefusalsOnce(t *testing.T) {
 	t.Parallel()
-	a, b := twoWith(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 7, High: 7} })
+	a, b := startPairWithHello(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 7, High: 7} })
 	for _, s := range []*testServer{a, b} {
 		wait.Until(t, "three refusals", func() bool { return s.net.Counters().StreamsRefused.Load() >= 3 })
 		for _, line := range []string{"peer_rejected", "rejected_by_peer"} {
@@ -113,8 +113,8 @@ func TestLink_LogsRefusalsOnce(t *testing.T) {
 // their quorums still overlap. Both servers log a warning once.
 func TestLink_WarnsIfMembershipDiffersByOneVoter(t *testing.T) {
 	t.Parallel()
-	a, b := twoWith(t, func(h *peermsg.Hello) { h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}) })
-	meet(t, a, b)
+	a, b := startPairWithHello(t, func(h *peermsg.Hello) { h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}) })
+	awaitLinkUp(t, a, b)
 	b.send(1, &Disconnect{"to warn again"})
 	again(t, a, b)
 	for _, s := range []*testServer{a, b} {
@@ -151,7 +151,7 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 	}
 	yes := func(peermsg.Hello) error { return nil }
 	e.check.Store(&yes)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 }
 
@@ -164,7 +164,7 @@ func TestLink_RejectsDuplicateServerID(t *testing.T) {
 	second := f.listen(t, 2, []wire.ServerID{1}, o)
 	a := f.start(t, 1, []wire.ServerID{2}, o)
 	first := f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, first)
+	awaitLinkUp(t, a, first)
 	second.link(1, o) // its address is not published, so only the second server dials
 	second.log.has(t, "id 2 is in use by another live server, at 127.0.0.1:", `"level":"warn"`)
 	a.log.has(t, "id 2 is in use by another live server")
@@ -175,7 +175,7 @@ func TestLink_RejectsDuplicateServerID(t *testing.T) {
 	first.close()
 	second.publish()
 	receive(t, "down", a.links[2].downs)
-	meet(t, a, second)
+	awaitLinkUp(t, a, second)
 	exchange(t, a, second)
 }
 
@@ -188,13 +188,13 @@ func TestLink_ReconnectsQuicklyIfPeerRestartsWithoutClosingItsSockets(t *testing
 	second := f.listen(t, 2, []wire.ServerID{1}, o)
 	a := f.start(t, 1, []wire.ServerID{2}, o)
 	first := f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, first)
+	awaitLinkUp(t, a, first)
 	first.dead.Store(true)
 	f.freeze()
 	second.publish()
 	second.link(1, o)
 	receive(t, "down", a.links[2].downs)
-	meet(t, a, second)
+	awaitLinkUp(t, a, second)
 	exchange(t, a, second)
 }
 
@@ -223,7 +223,7 @@ func TestLink_RejectsSelfAndNonMembers(t *testing.T) {
 	unlisted.log.has(t, "server 7 is not in the list of server 1")
 	twin := f.listen(t, 1, []wire.ServerID{2, 3}, setup{})
 	b := f.start(t, 2, []wire.ServerID{1}, setup{})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	twin.link(2, setup{})
 	twin.log.has(t, "id 1 is in use")
 	exchange(t, a, b)

@@ -364,12 +364,12 @@ func pair(t testing.TB, o setup) (f *testNetwork, a, b *testServer) {
 	t.Helper()
 	f = newTestNetwork()
 	a, b = f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	return f, a, b
 }
 
-// meet waits until the link of two servers is up on both sides.
-func meet(t testing.TB, a, b *testServer) {
+// awaitLinkUp waits until the link of two servers is up on both sides.
+func awaitLinkUp(t testing.TB, a, b *testServer) {
 	t.Helper()
 	receive(t, "up here", a.links[b.id].ups)
 	receive(t, "up there", b.links[a.id].ups)

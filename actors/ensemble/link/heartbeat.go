@@ -10,7 +10,7 @@ import (
 
 const (
 	heartbeatsPerTimeout = 8           // minimum number of heartbeats per PeerTimeout
-	maxPause             = time.Second // longest time between two heartbeats
+	maxHeartbeatInterval = time.Second // longest time between two heartbeats
 )
 
 // clock counts only the time in which this process was running, so that a local stall does not look like a peer's

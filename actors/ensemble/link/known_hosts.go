@@ -24,7 +24,7 @@ type hosts struct {
 }
 
 const (
-	hostsFresh   = time.Second     // how long resolved addresses are cached
+	hostCacheTTL = time.Second     // how long resolved addresses are cached
 	hostsTimeout = 2 * time.Second // how long a lookup may take
 )
 
@@ -63,7 +63,7 @@ func (h *hosts) wait() {
 func (h *hosts) lookup() (map[netip.Addr][]wire.ServerID, <-chan struct{}) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if time.Since(h.at) < hostsFresh {
+	if time.Since(h.at) < hostCacheTTL {
 		return h.known, nil
 	}
 	if h.looking == nil {

@@ -29,9 +29,9 @@ type Options struct {
 	OnReachable func(c actor.Context, open bool)
 	// OnHello is called with every Hello of the peer, even if the link is rejected. It may be nil.
 	OnHello func(c actor.Context, h peermsg.Hello)
-	// OnNotMember is called when the peer rejects this server as a non-member, in which case it sends no Hello. It may
+	// OnRejectedAsNonMember is called when the peer rejects this server as a non-member, in which case it sends no Hello. It may
 	// be nil.
-	OnNotMember func(c actor.Context)
+	OnRejectedAsNonMember func(c actor.Context)
 	// OnUp is called when the link is up in both directions.
 	OnUp func(c actor.Context, h peermsg.Hello)
 	// OnDown is called once for each OnUp.
@@ -128,7 +128,7 @@ func (l *Link) onStarted(c actor.Context) {
 	if l.peerConn = l.o.Network.peers.get(l.o.Peer); l.peerConn == nil {
 		return // the peer was removed after this actor was spawned, and a stop message is on its way
 	}
-	l.clock.start(min(l.o.PeerTimeout/heartbeatsPerTimeout, maxPause))
+	l.clock.start(min(l.o.PeerTimeout/heartbeatsPerTimeout, maxHeartbeatInterval))
 	l.tickLater(c)
 	if l.peerConn.register(c) {
 		l.dial()

@@ -87,7 +87,7 @@ func TestLink_BreaksOnATooLongMessage(t *testing.T) {
 		t.Errorf("got %v, want a text with \"1048577 bytes\"", err)
 	}
 	receive(t, "down", b.links[1].downs)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	if len(b.links[1].got) > 0 {
 		t.Error("the long message was delivered")
 	}
@@ -105,7 +105,7 @@ func again(t testing.TB, a, b *testServer) {
 	t.Helper()
 	receive(t, "down here", a.links[b.id].downs)
 	receive(t, "down there", b.links[a.id].downs)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 }
 
 // TestLink_DropsOldMessagesAfterReconnect: after a disconnect, both sides are notified and the link comes up again. No
@@ -150,7 +150,7 @@ func TestLink_BreaksWhenDeliverFails(t *testing.T) {
 		t.Errorf("got %v, want a text with \"refused by the owner\"", err)
 	}
 	receive(t, "down", a.links[2].downs)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	if taken != 3 {
 		t.Errorf("%d messages were delivered, want 3", taken)
 	}
@@ -165,7 +165,7 @@ func TestLink_DropsMessagesWhileDown(t *testing.T) {
 		a.send(2, one([]byte("early")))
 	}
 	b := f.start(t, 2, []wire.ServerID{1}, setup{})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 }
 
@@ -187,7 +187,7 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 		}
 		b.publish()
 		b.link(1, setup{timeout: time.Minute})
-		meet(t, a, b)
+		awaitLinkUp(t, a, b)
 		exchange(t, a, b)
 	}
 }
@@ -232,7 +232,7 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 			for _, w := range ways {
 				f.blackhole(w[0], w[1], false)
 			}
-			meet(t, a, b)
+			awaitLinkUp(t, a, b)
 			exchange(t, a, b)
 		})
 	}
@@ -300,7 +300,7 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	a := f.start(t, 1, []wire.ServerID{2}, o)
 	next := f.listen(t, 2, []wire.ServerID{1}, o)
 	b := f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	b.send(1, one([]byte("last")))
 	b.send(1, &Goodbye{})
 	if err := receive(t, "down", b.links[1].downs); !errors.Is(err, ErrGoodbye) {
@@ -316,7 +316,7 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	}
 	next.publish()
 	next.link(1, o)
-	meet(t, a, next)
+	awaitLinkUp(t, a, next)
 	exchange(t, a, next)
 	if len(b.links[1].ups) > 0 {
 		t.Error("the link came up again after a goodbye")
@@ -336,7 +336,7 @@ func TestLink_ReconnectsAfterItsActorIsReplaced(t *testing.T) {
 		receive(t, "down here", old.downs)
 		receive(t, "down there", b.links[1].downs)
 		a.link(2, setup{})
-		meet(t, a, b)
+		awaitLinkUp(t, a, b)
 		exchange(t, a, b)
 	}
 }
@@ -348,9 +348,9 @@ func TestLink_OnePeerFailureLeavesOthersUp(t *testing.T) {
 	a := f.start(t, 1, []wire.ServerID{2, 3}, setup{})
 	b := f.start(t, 2, []wire.ServerID{1, 3}, setup{})
 	c := f.start(t, 3, []wire.ServerID{1, 2}, setup{})
-	meet(t, a, b)
-	meet(t, b, c)
-	meet(t, a, c)
+	awaitLinkUp(t, a, b)
+	awaitLinkUp(t, b, c)
+	awaitLinkUp(t, a, c)
 	c.close()
 	receive(t, "down", a.links[3].downs)
 	receive(t, "down", b.links[3].downs)

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	bindTimeout = 2 * time.Second
-	listenAgain = time.Second // the time between two attempts to listen on an address that is not available
+	bindTimeout         = 2 * time.Second
+	listenRetryInterval = time.Second // the time between two attempts to listen on an address that is not available
 )
 
 // isMultiAddress reports whether an address consists of several, separated by |.
@@ -36,7 +36,7 @@ func (n *Network) listen() (l net.Listener, others []string, err error) {
 			return l, others, nil
 		}
 		switch {
-		case n.o.AnyPort && errors.Is(err, syscall.EADDRINUSE):
+		case n.o.FallBackToAnyPort && errors.Is(err, syscall.EADDRINUSE):
 			return listenOnFirst(n.network(), []string{":0"})
 		case n.o.SelfManaged && errors.Is(err, syscall.EADDRNOTAVAIL):
 			err = fmt.Errorf("%w: this machine does not have that address; correct ensemble.address", err)
@@ -106,7 +106,7 @@ func (n *Network) serve(service remote.RemotingServer, first net.Listener, other
 				select {
 				case <-n.done.Done():
 					return
-				case <-time.After(listenAgain):
+				case <-time.After(listenRetryInterval):
 				}
 				if l, err = net.Listen(n.network(), address); err == nil {
 					n.o.Log.Info().Str("code", "quorum_listen_recovered").Str("address", address).Msg("now listening on the quorum address")

@@ -35,8 +35,8 @@ func (o *repeatFilter) forget() { o.last = "" }
 // sharedFilter suppresses repeated log lines, and is safe for concurrent use. It also allows at most maxLines different
 // lines per repeatAfter.
 type sharedFilter struct {
-	mu   sync.Mutex
-	told map[string]time.Time // when a text was last logged
+	mu         sync.Mutex
+	lastLogged map[string]time.Time // when a text was last logged
 }
 
 const maxLines = 32
@@ -46,28 +46,28 @@ func (c *sharedFilter) isNew(text string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	if at, ok := c.told[text]; ok && now.Sub(at) < repeatAfter {
+	if at, ok := c.lastLogged[text]; ok && now.Sub(at) < repeatAfter {
 		return false
 	}
-	if c.told == nil || len(c.told) >= maxLines {
+	if c.lastLogged == nil || len(c.lastLogged) >= maxLines {
 		kept := make(map[string]time.Time)
-		for text, at := range c.told {
+		for text, at := range c.lastLogged {
 			if now.Sub(at) < repeatAfter {
 				kept[text] = at
 			}
 		}
-		if c.told = kept; len(kept) >= maxLines {
+		if c.lastLogged = kept; len(kept) >= maxLines {
 			return false
 		}
 	}
-	c.told[text] = now
+	c.lastLogged[text] = now
 	return true
 }
 
 func (c *sharedFilter) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.told = nil
+	c.lastLogged = nil
 }
 
 // logRefusal logs why a connection or one of its streams was rejected.

@@ -33,7 +33,7 @@ type NetworkOptions struct {
 	// does, and dial it.
 	NoServerID bool
 	Bind       string                     // host:port to listen on, or several separated by |; port 0 picks any
-	Addresses  map[wire.ServerID]string   // the peers' addresses, as in SetServer; names are resolved at dial time
+	Addresses  map[wire.ServerID]string   // the peers' addresses, as in SetPeerAddress; names are resolved at dial time
 	Resolve    func(wire.ServerID) string // if set, overrides Addresses with a server's current address
 	// LocalAddress is the source address of outbound connections. If it is "", the kernel picks one.
 	LocalAddress string
@@ -51,8 +51,8 @@ type NetworkOptions struct {
 	// SelfManaged is true if the ensemble assigns server ids itself, without myid files. It only changes the advice in
 	// error messages.
 	SelfManaged bool
-	// AnyPort allows a fallback to a port that the kernel picks if the port in Bind is in use. See BindAdvertisedPort.
-	AnyPort bool
+	// FallBackToAnyPort allows a fallback to a port that the kernel picks if the port in Bind is in use. See BindAdvertisedPort.
+	FallBackToAnyPort bool
 
 	helloTimeout time.Duration // how long a connection may take to send a valid Hello; 0: defaultHelloTimeout
 }
@@ -63,7 +63,7 @@ type Network struct {
 	o              NetworkOptions
 	counters       *Counters
 	server         *grpc.Server
-	quorum         *actor.PID
+	receiverActor  *actor.PID
 	events         *eventstream.Subscription
 	addr           net.Addr
 	peers          peerConns
@@ -77,7 +77,7 @@ type Network struct {
 	streams        atomic.Uint64   // counter for the process names of inbound streams
 	refusalFilters [2]sharedFilter // limit log lines about rejected connections: [0] unknown hosts, [1] members
 	advertised     atomic.Pointer[string]
-	claimed        atomic.Pointer[string] // the extra quorum port that BindAdvertisedPort has bound, or nil
+	extraPort      atomic.Pointer[string] // the extra quorum port that BindAdvertisedPort has bound, or nil
 	done           context.Context        // ends when the network is closed
 	end            context.CancelFunc
 }
@@ -107,7 +107,7 @@ func Listen(o NetworkOptions) (*Network, error) {
 	n.connLimiter.open = map[*inboundConn]bool{}
 	n.names.init(n)
 	for id, address := range o.Addresses {
-		n.SetServer(id, address)
+		n.SetPeerAddress(id, address)
 	}
 	if err := n.start(); err != nil {
 		n.end()
@@ -123,9 +123,9 @@ func (n *Network) start() error {
 	}
 	n.addr = first.Addr()
 	var service remote.RemotingServer
-	supervise.WithSharedWorkers(n.o.System.Root, func() { service, err = startRemote(n.o.System, n.remoteOptions()) })
+	supervise.SpawnOnWorkerPool(n.o.System.Root, func() { service, err = startRemote(n.o.System, n.remoteOptions()) })
 	if err == nil {
-		err = n.spawnQuorum()
+		err = n.spawnReceiver()
 	}
 	if err != nil {
 		return errors.Join(err, first.Close())
@@ -136,9 +136,9 @@ func (n *Network) start() error {
 	return nil
 }
 
-// OnUnlistedServer sets the callback that decides whether a non-member may open a link. To accept it, the callback
-// calls SetServer and returns nil.
-func (n *Network) OnUnlistedServer(f func(peermsg.Hello) error) { n.onUnlisted.Store(&f) }
+// SetNonMemberHandler sets the callback that decides whether a non-member may open a link. To accept it, the callback
+// calls SetPeerAddress and returns nil.
+func (n *Network) SetNonMemberHandler(f func(peermsg.Hello) error) { n.onUnlisted.Store(&f) }
 
 // Sender returns the actor process that writes messages to the outbound stream to another server. It accepts role.Send.
 func (n *Network) Sender(to wire.ServerID) *actor.PID { return n.peers.get(to).sender }
@@ -212,7 +212,7 @@ func (n *Network) Close() {
 	}
 	n.connLimiter.closeAll()
 	n.server.Stop() // the remote is not shut down: its Shutdown takes seconds and panics
-	n.o.System.Root.Stop(n.quorum)
+	n.o.System.Root.Stop(n.receiverActor)
 	n.o.System.EventStream.Unsubscribe(n.events)
 }
 

@@ -32,7 +32,7 @@ type peerConn struct {
 	pending       *gotHello     // the newest handshake message that the link actor has yet to accept or reject
 	sentID        uint64        // the nonce in the Hello that was last sent
 	goodbye       chan struct{} // closed when the stream that carried a goodbye ends; nil if none was sent
-	slow          int           // consecutive dial timeouts, capped at maxTimeoutDoublings
+	dialTimeouts  int           // consecutive dial timeouts, capped at maxTimeoutDoublings
 	dials         int           // number of dials since a stream was open
 	failing       time.Time     // since when all dials have failed; zero if the last one succeeded
 	dialLogFilter sharedFilter  // limits log lines about failed dials
@@ -76,8 +76,8 @@ func (p *peerConn) unregister(link *actor.PID) {
 	}
 }
 
-// tell sends a message to the link's actor, if there is one.
-func (p *peerConn) tell(message any) {
+// notifyLink sends a message to the link's actor, if there is one.
+func (p *peerConn) notifyLink(message any) {
 	p.mu.Lock()
 	link := p.link
 	p.mu.Unlock()
@@ -211,7 +211,7 @@ func (p *peerConn) opened(s *outStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stream == s && s.ctx.Err() == nil {
-		p.state, p.slow, p.dials, p.failing = open, 0, 0, time.Time{}
+		p.state, p.dialTimeouts, p.dials, p.failing = open, 0, 0, time.Time{}
 		p.dialLogFilter.forget()
 		if p.link != nil {
 			p.n.o.System.Root.Send(p.link, &connected{})

@@ -11,12 +11,12 @@ import (
 
 // peerConns has a peerConn for each peer. Peers are added and removed at run time.
 type peerConns struct {
-	mu        sync.RWMutex
-	conns     map[wire.ServerID]*peerConn
-	former    map[wire.ServerID]*peerConn // removed peers that still have a stream; reused if they are added again
-	addresses map[wire.ServerID]string
-	located   map[wire.ServerID]string // addresses that discovery has found, which override the configured ones
-	started   bool                     // the actor system has its address, so sender processes can be registered
+	mu               sync.RWMutex
+	conns            map[wire.ServerID]*peerConn
+	removed          map[wire.ServerID]*peerConn // removed peers that still have a stream; reused if they are added again
+	addresses        map[wire.ServerID]string
+	addressOverrides map[wire.ServerID]string // addresses that discovery has found, which override the configured ones
+	started          bool                     // the actor system has its address, so sender processes can be registered
 }
 
 // maxServers limits the number of known peers. Once it is reached, connections from further non-members are rejected.
@@ -32,7 +32,7 @@ func (t *peerConns) get(id wire.ServerID) *peerConn {
 func (t *peerConns) address(id wire.ServerID) string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return cmp.Or(t.located[id], t.addresses[id])
+	return cmp.Or(t.addressOverrides[id], t.addresses[id])
 }
 
 // relocate overrides the address of a server, and returns its peerConn; nil if there is none.
@@ -40,7 +40,7 @@ func (t *peerConns) relocate(id wire.ServerID, address string) *peerConn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conns[id] != nil {
-		t.located[id] = address
+		t.addressOverrides[id] = address
 	}
 	return t.conns[id]
 }
@@ -61,21 +61,21 @@ func (t *peerConns) put(n *Network, id wire.ServerID, address string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conns == nil {
-		t.conns, t.former, t.addresses = make(map[wire.ServerID]*peerConn), make(map[wire.ServerID]*peerConn), make(map[wire.ServerID]string)
-		t.located = make(map[wire.ServerID]string)
+		t.conns, t.removed, t.addresses = make(map[wire.ServerID]*peerConn), make(map[wire.ServerID]*peerConn), make(map[wire.ServerID]string)
+		t.addressOverrides = make(map[wire.ServerID]string)
 	}
 	if t.addresses[id] != address {
-		delete(t.located, id)
+		delete(t.addressOverrides, id)
 	}
 	t.addresses[id] = address
 	if t.conns[id] != nil {
 		return
 	}
-	p := t.former[id]
+	p := t.removed[id]
 	if p == nil {
-		p = &peerConn{n: n, peer: id, pid: actor.NewPID(nameOf(id), quorumID)}
+		p = &peerConn{n: n, peer: id, pid: actor.NewPID(nameOf(id), receiverID)}
 	}
-	delete(t.former, id)
+	delete(t.removed, id)
 	t.conns[id] = p
 	if t.started {
 		p.addSender()
@@ -106,11 +106,11 @@ func (t *peerConns) remove(id wire.ServerID) *peerConn {
 	p := t.conns[id]
 	delete(t.conns, id)
 	delete(t.addresses, id)
-	delete(t.located, id)
+	delete(t.addressOverrides, id)
 	if p == nil {
 		return nil
 	}
-	t.former[id] = p
+	t.removed[id] = p
 	if p.sender != nil {
 		p.n.o.System.ProcessRegistry.Remove(p.sender)
 	}
@@ -122,8 +122,8 @@ func (t *peerConns) remove(id wire.ServerID) *peerConn {
 func (t *peerConns) forget(p *peerConn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.former[p.peer] == p && p.retire() {
-		delete(t.former, p.peer)
+	if t.removed[p.peer] == p && p.retire() {
+		delete(t.removed, p.peer)
 	}
 }
 
@@ -137,7 +137,7 @@ func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 			return p, false
 		}
 	}
-	for _, p := range t.former {
+	for _, p := range t.removed {
 		if nameOf(p.peer) == name {
 			return p, true
 		}
@@ -145,9 +145,9 @@ func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 	return nil, true
 }
 
-// SetServer adds a peer or changes its address, which takes effect at the next dial. The address is host:port, or
+// SetPeerAddress adds a peer or changes its address, which takes effect at the next dial. The address is host:port, or
 // several of these separated by |.
-func (n *Network) SetServer(id wire.ServerID, address string) {
+func (n *Network) SetPeerAddress(id wire.ServerID, address string) {
 	if id != n.o.Self {
 		n.peers.put(n, id, address)
 		n.names.expire()

@@ -45,17 +45,17 @@ func TestNetwork_ReconnectsToPeerThatIsRemovedAndAddedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.net.RemoveServer(2)
-		a.net.SetServer(2, "")
+		a.net.SetPeerAddress(2, "")
 		a.link(2, setup{})
 	}
 	for range 10 {
 		again()
 	}
 	b := f.start(t, 2, []wire.ServerID{1}, setup{})
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	for range 10 {
 		again()
-		meet(t, a, b)
+		awaitLinkUp(t, a, b)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestNetwork_DialAfterPeerRemovalDoesNotBlockReconnecting(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a := f.start(t, 1, nil, setup{})
-	a.net.SetServer(2, "")
+	a.net.SetPeerAddress(2, "")
 	late := a.net.peers.get(2)
 	a.net.RemoveServer(2)
 	late.dial(1, []byte{kindHello})

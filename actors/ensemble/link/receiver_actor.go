@@ -8,29 +8,29 @@ import (
 	"troupe/actors/supervise"
 )
 
-// quorumID is the name of the actor to which servers address their frames.
-const quorumID = "quorum"
+// receiverID is the name of the actor to which servers address their frames.
+const receiverID = "quorum"
 
-// quorum is the actor that receives the frames of all peers from the remote. The guard passes on a stream's next frame
+// receiverActor is the actor that receives the frames of all peers from the remote. The guard passes on a stream's next frame
 // only after the actor has acknowledged the previous one.
 //
 // Invariant: the mailbox has at most one frame per stream. Further frames stay in HTTP/2's window, which applies
 // backpressure to the peer.
-type quorum struct{}
+type receiverActor struct{}
 
 // handled acknowledges a frame. The alternative response is an error, which closes the stream.
 type handled struct{}
 
-// spawnQuorum starts the receiver actor. While that actor is idle, a frame is handled inline, on the goroutine that has
+// spawnReceiver starts the receiver actor. While that actor is idle, a frame is handled inline, on the goroutine that has
 // read it.
-func (n *Network) spawnQuorum() (err error) {
-	props := supervise.Props(n.o.Log, quorumID, func() actor.Actor { return quorum{} })
-	n.quorum, err = n.o.System.Root.SpawnNamed(supervise.WithInlineDelivery(props), quorumID)
+func (n *Network) spawnReceiver() (err error) {
+	props := supervise.Props(n.o.Log, receiverID, func() actor.Actor { return receiverActor{} })
+	n.receiverActor, err = n.o.System.Root.SpawnNamed(supervise.WithInlineDelivery(props), receiverID)
 	return err
 }
 
 // Receive implements actor.Actor.
-func (quorum) Receive(c actor.Context) {
+func (receiverActor) Receive(c actor.Context) {
 	f, ok := c.Message().(frame)
 	if !ok {
 		return

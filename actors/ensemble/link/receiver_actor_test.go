@@ -44,8 +44,8 @@ func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 	}
 	slow := f.start(t, 1, []wire.ServerID{2, 3}, o)
 	senders := []*testServer{f.start(t, 2, []wire.ServerID{1}, counting), f.start(t, 3, []wire.ServerID{1}, o)}
-	meet(t, slow, senders[0])
-	meet(t, slow, senders[1])
+	awaitLinkUp(t, slow, senders[0])
+	awaitLinkUp(t, slow, senders[1])
 
 	busy, free := make(chan struct{}), make(chan struct{})
 	hold := func([]byte) error { close(busy); <-free; return nil }
@@ -58,7 +58,7 @@ func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 			s.send(1, one(append([]byte{byte(s.id), byte(i)}, make([]byte, size)...)))
 		}
 	}
-	process, _ := slow.system.ProcessRegistry.GetLocal(quorumID)
+	process, _ := slow.system.ProcessRegistry.GetLocal(receiverID)
 	waiting := func() int { return new(supervise.MailboxProbe).QueueLength(process) }
 	wait.Until(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
 	if n, frames := written.Load(), waiting(); n > flowWindow+maxBatch || frames != 1 {
@@ -79,14 +79,14 @@ func TestReceiverActor_SurvivesPanics(t *testing.T) {
 	t.Parallel()
 	f, o := newTestNetwork(), setup{timeout: 10 * waitTimeout}
 	a, b, c := f.start(t, 1, []wire.ServerID{2, 3}, o), f.start(t, 2, []wire.ServerID{1}, o), f.start(t, 3, []wire.ServerID{1}, o)
-	meet(t, a, b)
-	meet(t, a, c)
+	awaitLinkUp(t, a, b)
+	awaitLinkUp(t, a, c)
 	bug := func([]byte) error { a.links[2].deliver.Store(nil); panic("a bug") }
 	a.links[2].deliver.Store(&bug)
 	b.send(1, one([]byte("x")))
 	receive(t, "down", a.links[2].downs)
 	a.log.has(t, "a bug")
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 	exchange(t, a, c)
 	if len(a.links[3].downs) > 0 || strings.Contains(a.log.String(), "actor failed") {

@@ -113,7 +113,7 @@ func TestSecurity_PeersWithMatchingCredentialsConnect(t *testing.T) {
 			f := newTestNetwork()
 			a := f.start(t, 1, []wire.ServerID{2}, setup{security: of[0]})
 			b := f.start(t, 2, []wire.ServerID{1}, setup{security: of[1]})
-			meet(t, a, b)
+			awaitLinkUp(t, a, b)
 			exchange(t, a, b)
 			if strings.Contains(a.log.String(), `"warn"`) && strings.Contains(a.log.String(), "not encrypted") {
 				t.Errorf("got a warning about missing encryption, want none:\n%s", a.log.String())
@@ -200,7 +200,7 @@ func TestSecurity_TheSecretIsNeverSent(t *testing.T) {
 	f := newTestNetwork()
 	o := setup{security: secret(t, aSecret), change: func(o *NetworkOptions) { o.Dial = spy.dialer(o.Dial) }}
 	a, b := f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	a.send(2, one([]byte("a telling message")))
 	receive(t, "the message", b.links[1].got)
 	if s := spy.String(); len(s) < 1000 || strings.Contains(s, aSecret) || strings.Contains(s, "telling") {

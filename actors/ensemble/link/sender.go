@@ -51,7 +51,7 @@ func (p *peerConn) sendMessages(all [][]byte) {
 			p.sendFragments(all[0])
 			all = all[1:]
 		default:
-			all = all[p.sendTogether(all):]
+			all = all[p.sendPacked(all):]
 		}
 	}
 }
@@ -62,8 +62,8 @@ func framedSize(m []byte) int { return len(m) + uvarintSize(uint64(len(m))) }
 // maxUvarint is the maximum size of a message's length prefix, in bytes.
 const maxUvarint = 5
 
-// sendTogether sends as many of the first messages as fit into one frame, and returns their number.
-func (p *peerConn) sendTogether(all [][]byte) (n int) {
+// sendPacked sends as many of the first messages as fit into one frame, and returns their number.
+func (p *peerConn) sendPacked(all [][]byte) (n int) {
 	parts, lengths := [][]byte{p.next(kindMessages)}, []byte(nil)
 	for room := fragmentSize; n < len(all) && framedSize(all[n]) <= room; n++ {
 		m := all[n]
@@ -178,7 +178,7 @@ func (in *inbound) onFrame(b []byte) {
 	}
 	if err != nil {
 		in.up = false
-		in.peerConn.tell(&broken{in: in, why: err})
+		in.peerConn.notifyLink(&broken{in: in, why: err})
 	}
 }
 
@@ -195,7 +195,7 @@ func (in *inbound) onPayload(kind byte, payload []byte) error {
 		}
 		return in.deliver(in.joining.join())
 	case kindHeartbeat:
-		in.peerConn.tell(&gotHeartbeat{in, payload})
+		in.peerConn.notifyLink(&gotHeartbeat{in, payload})
 		return nil
 	case kindGoodbye:
 		return ErrGoodbye

@@ -2,9 +2,9 @@ package link
 
 import "troupe/wire/peermsg"
 
-// OnProbe sets the handler of split-brain probes: discovery requests in which another server describes its cluster id,
-// history and configuration. If f is nil, such probes go to the handler set by OnNodeInfo.
-func (n *Network) OnProbe(f func(DiscoveryCaller) peermsg.NodeInfo) {
+// SetSplitBrainProbeHandler sets the handler of split-brain probes: discovery requests in which another server describes its cluster id,
+// history and configuration. If f is nil, such probes go to the handler set by SetDiscoveryHandler.
+func (n *Network) SetSplitBrainProbeHandler(f func(DiscoveryCaller) peermsg.NodeInfo) {
 	if f == nil {
 		n.onProbe.Store(nil)
 		return

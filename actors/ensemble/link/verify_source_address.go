@@ -18,9 +18,9 @@ import (
 // Both servers may be in this position. So each answers an unconfirmed Hello with a Hello that echoes its nonce. That
 // answer goes to the listed address only, so an unknown host cannot make this server dial another one.
 
-// maxAnswers limits how many Hellos this server sends in reply to one stream from an unverified source address. A real
+// maxUnverifiedReplies limits how many Hellos this server sends in reply to one stream from an unverified source address. A real
 // peer needs only one. If there is no outbound stream yet, the first Hello on the next one serves as the reply.
-const maxAnswers = 4
+const maxUnverifiedReplies = 4
 
 // confirmed reports whether a stream from an address outside the membership really comes from the server that its Hello
 // names. The proof is an echo of the nonce that was sent to that server's configured address. Without the echo,
@@ -30,8 +30,8 @@ func (in *inbound) confirmed(h *peermsg.Hello) bool {
 		return true
 	}
 	in.conn.claims.Store(in.peerConn)
-	if in.answers++; in.answers <= maxAnswers {
-		in.peerConn.tell(&claimed{h.Nonce})
+	if in.answers++; in.answers <= maxUnverifiedReplies {
+		in.peerConn.notifyLink(&claimed{h.Nonce})
 	}
 	return false
 }
@@ -53,6 +53,6 @@ func (p *peerConn) unconfirmed() error {
 // echoing the nonce. It does nothing if the link already has an inbound stream.
 func (l *Link) onClaimed(m *claimed) {
 	if l.connected && l.in == nil && !l.leaving {
-		l.answer(m.id)
+		l.sendHelloEchoing(m.id)
 	}
 }

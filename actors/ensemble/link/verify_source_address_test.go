@@ -38,7 +38,7 @@ func TestSourceVerification_AcceptsPeersBehindNAT(t *testing.T) {
 			f, o := newTestNetwork(), from(addresses)
 			a, b := f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
 			for range 5 {
-				meet(t, a, b)
+				awaitLinkUp(t, a, b)
 				exchange(t, a, b)
 				if host := a.inbound(2).conn.RemoteAddr().String(); !strings.HasPrefix(host, addresses[2]+":") {
 					t.Errorf("source address = %v, want %v", host, addresses[2])
@@ -47,7 +47,7 @@ func TestSourceVerification_AcceptsPeersBehindNAT(t *testing.T) {
 				receive(t, "down here", a.links[2].downs)
 				receive(t, "down there", b.links[1].downs)
 			}
-			meet(t, a, b)
+			awaitLinkUp(t, a, b)
 			wait.Until(t, "all connections are confirmed", func() bool { return a.net.connLimiter.count(0)+b.net.connLimiter.count(0) == 0 })
 		})
 	}
@@ -95,7 +95,7 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 			f.setAddress(2, closed)
 			a := f.start(t, 1, []wire.ServerID{2}, o)
 			if runs {
-				meet(t, a, f.start(t, 2, []wire.ServerID{1}, o))
+				awaitLinkUp(t, a, f.start(t, 2, []wire.ServerID{1}, o))
 			}
 			sent := []*remote.RemoteMessage{connectRequest()}
 			for _, echo := range []uint64{0, 1, 5, 6, 1 << 63} {
@@ -147,6 +147,6 @@ func TestSourceVerification_SucceedsDespiteImpostors(t *testing.T) {
 		}
 	}
 	b := f.start(t, 2, []wire.ServerID{1}, o)
-	meet(t, a, b)
+	awaitLinkUp(t, a, b)
 	exchange(t, a, b)
 }

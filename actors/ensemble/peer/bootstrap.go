@@ -16,36 +16,36 @@ import (
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	elsewhere map[wire.ServerID]bool // unconnected servers that have, or may have, data
-	asking    map[wire.ServerID]bool // servers with a client port probe in flight
+	unconnectedWithData map[wire.ServerID]bool // unconnected servers that have, or may have, data
+	probing             map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
 func newBootstrapState() bootstrapState {
-	return bootstrapState{elsewhere: make(map[wire.ServerID]bool), asking: make(map[wire.ServerID]bool)}
+	return bootstrapState{unconnectedWithData: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
 }
 
-// onMet processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
+// onHello processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
 // runs even if the link to that server is then refused.
-func (p *Peer) onMet(c actor.Context, m *met) {
-	if l := m.hello.Lineage; l != nil {
+func (p *Peer) onHello(c actor.Context, m *helloReceived) {
+	if l := m.hello.SplitBrainInfo; l != nil {
 		p.perform(c, p.node.OnPeerLineage(p.facts(), *l, false))
 	}
 	if ensemble, hasData := m.hello.DataClusterID(); hasData {
-		p.learn(c, m.peer, ensemble)
+		p.notePeerData(c, m.peer, ensemble)
 	}
 }
 
-// learn records that another server has data with the given cluster id.
-func (p *Peer) learn(c actor.Context, id wire.ServerID, ensemble string) {
+// notePeerData records that another server has data with the given cluster id.
+func (p *Peer) notePeerData(c actor.Context, id wire.ServerID, ensemble string) {
 	older, effects := p.node.PeerHasData(ensemble)
-	p.await(c, id, older)
+	p.awaitPeer(c, id, older)
 	p.perform(c, effects)
 }
 
-// await makes the elector delay the bootstrap for an unreachable server that has, or may have, data.
-func (p *Peer) await(c actor.Context, id wire.ServerID, older bool) {
+// awaitPeer makes the elector delay the bootstrap for an unreachable server that has, or may have, data.
+func (p *Peer) awaitPeer(c actor.Context, id wire.ServerID, older bool) {
 	if !p.reachable[id] {
-		p.elsewhere[id] = true
+		p.unconnectedWithData[id] = true
 		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, HasOlderData: older}})
 	}
 }
@@ -61,33 +61,33 @@ func (p *Peer) probeClientPorts(c actor.Context) {
 	}
 	self, root := c.Self(), c.ActorSystem().Root
 	for _, id := range p.servers().AllVoters() {
-		if id == p.o.Self || p.node.Notification(id) != nil || p.asking[id] {
+		if id == p.o.Self || p.node.LastNotification(id) != nil || p.probing[id] {
 			continue
 		}
-		p.asking[id] = true
+		p.probing[id] = true
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), clientProbeTimeout)
 			defer cancel()
 			hasData, alone := p.o.Ensemble.PeerHasData(ctx, id)
-			root.Send(self, &asked{id, hasData, alone})
+			root.Send(self, &clientPortProbed{id, hasData, alone})
 		}()
 	}
 }
 
-func (p *Peer) onAsked(c actor.Context, m *asked) {
-	delete(p.asking, m.peer)
+func (p *Peer) onAsked(c actor.Context, m *clientPortProbed) {
+	delete(p.probing, m.peer)
 	switch {
-	case !m.hasData || p.node.Notification(m.peer) != nil:
+	case !m.hasData || p.node.LastNotification(m.peer) != nil:
 	case m.alone:
-		p.learn(c, m.peer, "")
+		p.notePeerData(c, m.peer, "")
 	default: // the data may belong to this ensemble, so wait for that server's handshake
-		p.await(c, m.peer, false)
+		p.awaitPeer(c, m.peer, false)
 	}
 }
 
-// missing returns the reason why a new ensemble cannot bootstrap yet, such as an unreachable voter. It returns the zero
+// bootstrapBlocker returns the reason why a new ensemble cannot bootstrap yet, such as an unreachable voter. It returns the zero
 // Reason if this server is not waiting to bootstrap.
-func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
+func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
 	if p.hasOnlyCopy() {
 		return reason.OnlyObserverHasData.New(p.o.Self)
 	}
@@ -95,25 +95,25 @@ func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
 		return health.Reason{}
 	}
 	for _, id := range p.servers().Observers {
-		if p.elsewhere[id] || p.node.Notification(id) != nil && p.node.Notification(id).LastZxid != 0 {
+		if p.unconnectedWithData[id] || p.node.LastNotification(id) != nil && p.node.LastNotification(id).LastZxid != 0 {
 			return reason.OnlyObserverHasData.New(id)
 		}
 	}
 	for _, id := range unreachable {
-		if p.elsewhere[id] {
+		if p.unconnectedWithData[id] {
 			return reason.PeerHasData.New(id)
 		}
 	}
 	if len(unreachable) == 0 {
 		return health.Reason{}
 	}
-	return reason.AwaitingVoter.New(numbers(unreachable))
+	return reason.AwaitingVoter.New(formatIDs(unreachable))
 }
 
 // hasOnlyCopy reports whether this server is an observer with data, and all voters have said that they have none.
 func (p *Peer) hasOnlyCopy() bool {
 	mayHaveData := func(id wire.ServerID) bool {
-		return p.node.Notification(id) == nil || p.node.Notification(id).LastZxid != 0
+		return p.node.LastNotification(id) == nil || p.node.LastNotification(id).LastZxid != 0
 	}
 	return p.position.LastZxid != 0 && slices.Contains(p.servers().Observers, p.o.Self) && !slices.ContainsFunc(p.servers().AllVoters(), mayHaveData)
 }

@@ -20,19 +20,19 @@ import (
 // must not bootstrap again, even for a moment.
 func TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	s := actortest.New(t)
-	log, electing := s.Recorder("the log", nil), s.Recorder("the elector", nil)
-	p := New(Options{Self: 1, Log: log.PID, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+	log, electing := s.NewRecorder("the log", nil), s.NewRecorder("the elector", nil)
+	p := New(Options{Self: 1, Log: log.PID, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	p.elector = electing.PID
 	p.node.OnRoleServing()
-	p.node.Flushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true})
+	p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true})
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
-			if m, ok := c.Message().(*met); ok {
-				p.onMet(c, m)
+			if m, ok := c.Message().(*helloReceived); ok {
+				p.onHello(c, m)
 			}
 		})
 	})
-	s.SendToActor(&met{3, peermsg.Hello{Server: 3, ClusterID: "old"}})
+	s.SendToActor(&helloReceived{3, peermsg.Hello{Server: 3, ClusterID: "old"}})
 	if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || !m.HasOlderData {
 		t.Errorf("probe result = %+v, want HasData and HasOlderData", m)
 	}
@@ -46,19 +46,19 @@ func TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 // does not bootstrap without it.
 func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 	s := actortest.New(t)
-	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
-	p.elector = s.Recorder("the elector", nil).PID
-	p.node.Flushed(zab.DiskState{})
+	p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+	p.elector = s.NewRecorder("the elector", nil).PID
+	p.node.OnLogFlushed(zab.DiskState{})
 	p.node.Received(3, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: 1}})
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
-			if m, ok := c.Message().(*down); ok {
+			if m, ok := c.Message().(*linkDown); ok {
 				p.onDown(c, m)
-				c.Send(c.Parent(), p.missing([]wire.ServerID{3}).Text)
+				c.Send(c.Parent(), p.bootstrapBlocker([]wire.ServerID{3}).Text)
 			}
 		})
 	})
-	s.SendToActor(&down{peer: 3, losses: new(atomic.Int32)})
+	s.SendToActor(&linkDown{peer: 3, losses: new(atomic.Int32)})
 	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format(3) {
 		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
@@ -69,18 +69,18 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 func TestPeer_ResetsEpochsOnlyIfThePeerWithDataRunsStandalone(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		s := actortest.New(t)
-		log, electing := s.Recorder("the log", nil), s.Recorder("the elector", nil)
-		p := New(Options{Self: 1, Log: log.PID, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+		log, electing := s.NewRecorder("the log", nil), s.NewRecorder("the elector", nil)
+		p := New(Options{Self: 1, Log: log.PID, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 		p.elector = electing.PID
-		p.node.Flushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "this", LogIntact: true})
+		p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "this", LogIntact: true})
 		s.Start("peer", func() actor.Actor {
 			return actor.ReceiveFunc(func(c actor.Context) {
-				if m, ok := c.Message().(*asked); ok {
+				if m, ok := c.Message().(*clientPortProbed); ok {
 					p.onAsked(c, m)
 				}
 			})
 		})
-		s.SendToActor(&asked{peer: 3, hasData: true, alone: alone})
+		s.SendToActor(&clientPortProbed{peer: 3, hasData: true, alone: alone})
 		if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || m.HasOlderData != alone {
 			t.Errorf("formerly standalone = %v: got %+v, want data that is older only in that case", alone, m)
 		}

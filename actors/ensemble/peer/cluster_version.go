@@ -18,7 +18,7 @@ import (
 // the active cluster version.
 func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
-		if why := zab.OutdatedReason(h.Server, h.ClusterVersions.High, uint8(p.clusterVersion.Load())); why != "" {
+		if why := zab.UnsupportedVersionReason(h.Server, h.ClusterVersions.High, uint8(p.clusterVersion.Load())); why != "" {
 			return errors.New(why)
 		}
 		if next == nil {
@@ -28,10 +28,10 @@ func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) 
 	}
 }
 
-// onRaised records and logs a new cluster version. It closes the links to servers that do not support it, so that
+// onClusterVersionChanged records and logs a new cluster version. It closes the links to servers that do not support it, so that
 // checkVersion refuses them on reconnect. Otherwise they would retry joining the leader forever, and older releases
 // stop backing off after a minute.
-func (p *Peer) onRaised(c actor.Context, m *role.ClusterVersionChanged) {
+func (p *Peer) onClusterVersionChanged(c actor.Context, m *role.ClusterVersionChanged) {
 	p.clusterVersion.Store(uint32(m.To))
 	for _, id := range p.outdated(m.To) {
 		c.Stop(p.links[id])
@@ -43,7 +43,7 @@ func (p *Peer) onRaised(c actor.Context, m *role.ClusterVersionChanged) {
 }
 
 // onSettings records the settings from another server's Hello, and updates the leader's record flags.
-func (p *Peer) onSettings(c actor.Context, m *up) {
+func (p *Peer) onSettings(c actor.Context, m *linkUp) {
 	was := p.flags()
 	p.checksACLs[m.peer] = m.checksACLs
 	if now := p.flags(); now != was && p.leads() {
@@ -67,7 +67,7 @@ func (p *Peer) flags() schema.RecordFlags {
 // version is activated only when every member supports it.
 func (p *Peer) outdated(clusterVersion uint8) (ids []wire.ServerID) {
 	for id, latest := range p.clusterVersions {
-		if p.links[id] != nil && !slices.Contains(p.servers().AllServers(), id) && zab.OutdatedReason(id, latest, clusterVersion) != "" {
+		if p.links[id] != nil && !slices.Contains(p.servers().AllServers(), id) && zab.UnsupportedVersionReason(id, latest, clusterVersion) != "" {
 			ids = append(ids, id)
 		}
 	}

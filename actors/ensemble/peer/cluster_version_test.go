@@ -15,7 +15,7 @@ import (
 // TestPeer_DisconnectsOutdatedNonMembers: only non-members that do not support the new cluster version are
 // disconnected.
 func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
-	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{3}}}})
+	p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{3}}}})
 	for id, latest := range map[wire.ServerID]uint8{2: 5, 3: 5, 4: 5, 5: 4, 6: 0} {
 		p.links[id], p.clusterVersions[id] = &actor.PID{}, latest
 	}

@@ -7,11 +7,11 @@ import (
 	"troupe/actors/ensemble/role"
 )
 
-// receiveLead handles leadership transfer, and forwards membership requests to the leader role.
-func (p *Peer) receiveLead(c actor.Context) {
+// receiveLeadership handles leadership transfer, and forwards membership requests to the leader role.
+func (p *Peer) receiveLeadership(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *StepDown:
-		p.perform(c, p.node.Yield(len(p.links) == 0))
+		p.perform(c, p.node.StepDownIfLeader(len(p.links) == 0))
 	case *RequestLeadership:
 		if p.role != nil && !p.leads() {
 			c.Send(p.role, &role.RequestLeadership{})

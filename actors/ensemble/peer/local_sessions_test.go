@@ -28,26 +28,26 @@ func TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal(t *testing.T) {
 	local.Sessions().FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: admitted.Session, SessionGeneration: admitted.Generation}})
 
 	last := wire.MakeZxid(1, 1)
-	log := s.Recorder("the log", func(c actor.Context) {
+	log := s.NewRecorder("the log", func(c actor.Context) {
 		if _, ok := c.Message().(*txlog.Flush); ok {
 			c.Respond(&txlog.Flushed{LogIntact: true, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: last, EpochEnds: []wire.Zxid{last}})
 		}
 	})
-	asked := make(chan *actor.PID, 10)
-	nodes := s.Recorder("the tree", func(c actor.Context) {
+	clientPortProbed := make(chan *actor.PID, 10)
+	nodes := s.NewRecorder("the tree", func(c actor.Context) {
 		if _, ok := c.Message().(*tree.ListSessions); ok {
-			asked <- c.Sender()
+			clientPortProbed <- c.Sender()
 		}
 	})
 	o := standaloneOptions(s, log)
 	o.Leader.Tree, o.Leader.LocalSessions, o.LocalSessions = nodes.PID, true, local
 	create := schema.Record{Zxid: last, Op: wire.OpCreateSession, Session: admitted.Session, ClusterVersion: schema.MaxClusterVersion}
-	o.CarryOver.Tail = []*zab.Batch{{Records: []schema.Record{create}, Entries: []schema.Entry{{Zxid: last}}}}
+	o.RecoveredLog.UnappliedBatches = []*zab.Batch{{Records: []schema.Record{create}, Entries: []schema.Entry{{Zxid: last}}}}
 	s.Start("peer", func() actor.Actor { return New(o) })
-	s.Send(<-asked, &role.Shutdown{})
-	s.Send(<-asked, &responder.SessionList{})
+	s.Send(<-clientPortProbed, &role.Shutdown{})
+	s.Send(<-clientPortProbed, &responder.SessionList{})
 	serving := next[*Serving](t, s)
-	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true})
+	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true})
 	for {
 		switch m := actortest.NextMessage[any](nodes).(type) {
 		case *responder.RefuseSession:

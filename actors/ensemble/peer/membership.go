@@ -38,9 +38,9 @@ type Ensemble interface {
 	// CheckUnrelatedData returns an error if both this server and the sender of h have data, and their histories are
 	// unrelated.
 	CheckUnrelatedData(h peermsg.Hello) error
-	// BootstrappedWithout records that the ensemble bootstrapped empty while these voters were unreachable. Operators
+	// RecordAbsentVoters records that the ensemble bootstrapped empty while these voters were unreachable. Operators
 	// are warned about each of them, also after restarts, until it connects.
-	BootstrappedWithout([]wire.ServerID)
+	RecordAbsentVoters([]wire.ServerID)
 	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
 	// clears it.
 	SetPeerWarning(about wire.ServerID, what health.Reason)
@@ -51,9 +51,9 @@ type Ensemble interface {
 	LocalState() node.LocalState
 	// Probe sends a split-brain probe with this server's history (its lineage) to an address. It returns the lineage of
 	// the member at that address, or nil if none answers.
-	Probe(ctx context.Context, address string, own peermsg.Lineage) *peermsg.Lineage
+	Probe(ctx context.Context, address string, own peermsg.SplitBrainInfo) *peermsg.SplitBrainInfo
 	// OnProbe sets the handler that answers other servers' split-brain probes. nil removes the handler.
-	OnProbe(func(link.DiscoveryCaller) peermsg.Lineage)
+	OnProbe(func(link.DiscoveryCaller) peermsg.SplitBrainInfo)
 	// Discover resolves ensemble.servers to addresses. It returns none if the lookup fails, and may block for seconds.
 	Discover(context.Context) []string
 }
@@ -100,7 +100,7 @@ func (p *Peer) onUnknownPeer(c actor.Context, m *UnknownPeer) {
 	// Set the address again, because ForgetAddress may have deleted it in the meantime.
 	p.o.Ensemble.SetNonMemberAddress(m.ID, m.Address)
 	p.spawnLink(c, m.ID)
-	later(c, unknownPeerTimeout, &silent{m.ID})
+	later(c, unknownPeerTimeout, &nonMemberTimeout{m.ID})
 }
 
 // dropUnknownPeer ends the link to a server if it is down and the server is not in the membership.
@@ -113,7 +113,7 @@ func (p *Peer) dropUnknownPeer(c actor.Context, id wire.ServerID) {
 // onConfigured puts a new membership in effect.
 func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	// Drop the stale uncommitted records; the role returns the current ones when it ends.
-	p.position.Config, p.position.Tail = m.Config, nil
+	p.position.Config, p.position.UnappliedBatches = m.Config, nil
 	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Msg("the membership has changed")
 	if p.o.Ensemble != nil {
@@ -126,12 +126,12 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	}
 }
 
-// dropFormer stops requiring a quorum of the previous static configurations, which is needed after zoo.cfg's voters
+// dropFormerVoters stops requiring a quorum of the previous static configurations, which is needed after zoo.cfg's voters
 // have changed. That is safe once this server serves, because a quorum of each configuration then has the leader's
 // history.
-func (p *Peer) dropFormer(c actor.Context) {
+func (p *Peer) dropFormerVoters(c actor.Context) {
 	if p.position.Config.Former != nil {
-		p.position.Config = p.position.Config.WithoutFormer()
+		p.position.Config = p.position.Config.WithoutFormerConfigs()
 		c.Send(p.elector, &elector.ConfigChanged{Config: p.position.Config})
 	}
 }

@@ -30,49 +30,49 @@ import (
 
 // Messages from links and probes.
 type (
-	// up says that the link to another server is connected.
-	up struct {
+	// linkUp says that the link to another server is connected.
+	linkUp struct {
 		peer           wire.ServerID
 		clusterVersion uint8 // the highest cluster version that the other server supports
 		checksACLs     bool  // the other server is configured to check ACLs
 	}
-	// down says that the link to another server is disconnected.
-	down struct {
-		peer   wire.ServerID
-		told   *actor.PID    // the leader or follower actor that the link has already notified, or nil
-		losses *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
+	// linkDown says that the link to another server is disconnected.
+	linkDown struct {
+		peer     wire.ServerID
+		notified *actor.PID    // the leader or follower actor that the link has already notified, or nil
+		losses   *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
 	}
-	// met carries another server's handshake message (Hello). It is sent even if the link is then refused.
-	met struct {
+	// helloReceived carries another server's handshake message (Hello). It is sent even if the link is then refused.
+	helloReceived struct {
 		peer  wire.ServerID
 		hello peermsg.Hello
 	}
-	// unlisted says that another server refuses this one because it is not in that server's membership.
-	unlisted struct{ peer wire.ServerID }
-	// answers reports whether another server's quorum port accepts connections.
-	answers struct {
+	// rejectedAsNonMember says that another server refuses this one because it is not in that server's membership.
+	rejectedAsNonMember struct{ peer wire.ServerID }
+	// portStatus reports whether another server's quorum port accepts connections.
+	portStatus struct {
 		peer wire.ServerID
 		open bool
 	}
-	// asked is the result of probing a voter's client port before a bootstrap: whether it has data, and whether it runs
+	// clientPortProbed is the result of probing a voter's client port before a bootstrap: whether it has data, and whether it runs
 	// standalone.
-	asked struct {
+	clientPortProbed struct {
 		peer           wire.ServerID
 		hasData, alone bool
 	}
-	// answered is the result of checking whether a disconnected member runs standalone.
-	answered struct {
+	// standaloneChecked is the result of checking whether a disconnected member runs standalone.
+	standaloneChecked struct {
 		peer  wire.ServerID
 		alone bool
 	}
-	// observed carries the history summary (lineage) from another server's split-brain probe. trusted is true if that
+	// probeReceived carries the history summary (lineage) from another server's split-brain probe. trusted is true if that
 	// server has authenticated.
-	observed struct {
-		lineage peermsg.Lineage
+	probeReceived struct {
+		lineage peermsg.SplitBrainInfo
 		trusted bool
 	}
-	// heard carries a message from another server.
-	heard struct {
+	// messageReceived carries a message from another server.
+	messageReceived struct {
 		from    wire.ServerID
 		message peermsg.PeerMessage
 	}
@@ -87,12 +87,12 @@ type (
 	// probed is the result of a split-brain probe sent to address. lineage is nil if no member answered.
 	probed struct {
 		address string
-		lineage *peermsg.Lineage
+		lineage *peermsg.SplitBrainInfo
 	}
 	// discovered carries the resolved discovery addresses; none if the lookup failed.
 	discovered struct{ addresses []string }
-	// silent is the timeout for a non-member's link to come up. The link is dropped if it is still down.
-	silent struct{ id wire.ServerID }
+	// nonMemberTimeout is the timeout for a non-member's link to come up. The link is dropped if it is still down.
+	nonMemberTimeout struct{ id wire.ServerID }
 	// statusReportDue triggers the periodic report of why this server is unavailable.
 	statusReportDue struct {
 		since    time.Time     // when this period of unavailability began

@@ -28,7 +28,7 @@ type host struct {
 func (p *Peer) perform(c actor.Context, effects []node.Effect) {
 	status := p.node.Status()
 	p.status.Store(&status)
-	node.Perform(p.node, host{p, c}, effects)
+	node.PerformEffects(p.node, host{p, c}, effects)
 }
 
 func (p *Peer) facts() node.LocalState {
@@ -46,8 +46,8 @@ func (h host) After(delay time.Duration, event func() []node.Effect) {
 	later(h.c, delay, &timer{event})
 }
 
-// AwaitLog implements node.Host.
-func (h host) AwaitLog() { h.awaitLog(h.c) }
+// FlushLog implements node.Host.
+func (h host) FlushLog() { h.awaitLog(h.c) }
 
 // ResetEpochs implements node.Host.
 func (h host) ResetEpochs() { h.c.Send(h.o.Log, &txlog.ResetEpochs{}) }
@@ -69,14 +69,14 @@ func (h host) ReloadDiskState(f node.ReloadDiskState) {
 func (h host) ResignLeadership() { h.c.Send(h.elector, &elector.SteppedDown{}) }
 
 // StartRole implements node.Host.
-func (h host) StartRole(f node.StartRole) { h.begin(h.c, f) }
+func (h host) StartRole(f node.StartRole) { h.startRole(h.c, f) }
 
 // Serve implements node.Host.
 func (h host) Serve(f node.Serve) { h.serve(h.c, f) }
 
 // Suspend implements node.Host.
 func (h host) Suspend() {
-	h.position.Config = h.position.Config.WithoutFormer()
+	h.position.Config = h.position.Config.WithoutFormerConfigs()
 	h.suspend(h.c)
 }
 
@@ -87,7 +87,7 @@ func (h host) StopRole(f node.StopRole) { h.c.Send(h.role, &role.Shutdown{Handov
 func (h host) StopReadOnlyRole() { h.c.Stop(h.readOnly) }
 
 // EndReadOnlyMode implements node.Host.
-func (h host) EndReadOnlyMode() { h.endReads(h.c) }
+func (h host) EndReadOnlyMode() { h.leaveReadOnly(h.c) }
 
 // Send implements node.Host.
 func (h host) Send(f zab.Send) { h.send(h.c, f.To, f.Message) }
@@ -108,8 +108,8 @@ func (h host) Discover() {
 	go func() { root.Send(self, &discovered{h.o.Ensemble.Discover(context.Background())}) }()
 }
 
-// Leave implements node.Host.
-func (h host) Leave() {
+// CloseLinksAndStop implements node.Host.
+func (h host) CloseLinksAndStop() {
 	for _, l := range h.links {
 		h.c.Send(l, &link.Goodbye{})
 	}
@@ -117,15 +117,15 @@ func (h host) Leave() {
 	h.c.Send(h.o.Log, &txlog.Barrier{To: h.c.Parent(), Message: &Stopped{}})
 }
 
-// NeedsOperator implements node.Host.
-func (h host) NeedsOperator(why string) {
+// ReportUnresolvedDigestMismatch implements node.Host.
+func (h host) ReportUnresolvedDigestMismatch(why string) {
 	mismatch := reason.DigestMismatch.New("the servers' trees differ, and no majority has the same one")
 	h.o.Logger.Error().Str("code", mismatch.Code).Str("why", why).Msg(mismatch.Text)
 	h.c.Send(h.c.Parent(), &Unavailable{Why: mismatch})
 }
 
-// Halt implements node.Host.
-func (h host) Halt(f node.Halt) {
+// ReportFenced implements node.Host.
+func (h host) ReportFenced(f node.ReportFenced) {
 	why := health.Reason{Code: reason.Fenced.Code(), Text: f.Reason}
 	if f.Winner != nil {
 		why = reason.Fenced.New(describe(*f.Winner), describeData(f.Self))
@@ -137,14 +137,14 @@ func (h host) Halt(f node.Halt) {
 // ReportSplitBrain implements node.Host.
 func (h host) ReportSplitBrain(f node.ReportSplitBrain) {
 	if f.Peer == nil {
-		h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, health.Reason{})
+		h.o.Ensemble.SetPeerWarning(metrics.SplitBrainWarningKey, health.Reason{})
 		h.o.Logger.Info().Str("code", "split_brain_ended").Msg("the other ensemble of the split brain no longer answers")
 		return
 	}
 	what := reason.SplitBrain.New(describe(*f.Peer))
-	h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, what)
+	h.o.Ensemble.SetPeerWarning(metrics.SplitBrainWarningKey, what)
 	h.o.Logger.Error().Str("code", reason.SplitBrain.Code()).Str("address", f.Peer.Address).Msg(what.Text)
 }
 
-// BootstrappedWithout implements node.Host.
-func (h host) BootstrappedWithout(voters []wire.ServerID) { h.o.Ensemble.BootstrappedWithout(voters) }
+// ReportAbsentVoters implements node.Host.
+func (h host) ReportAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.RecordAbsentVoters(voters) }

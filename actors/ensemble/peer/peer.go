@@ -33,16 +33,16 @@ type Options struct {
 	Follower      follower.Options // template for the follower's options, completed after each election
 	Log           *actor.PID
 	LocalSessions *clients.LocalSessions // the local sessions; nil if they are disabled
-	CarryOver     zab.CarryOver          // the last applied zxid and the uncommitted records, from recovery
-	// TrustEmpty makes this server's vote count even if its disk was emptied and it may have lost acknowledged writes
+	RecoveredLog  zab.RetainedState      // the last applied zxid and the uncommitted records, from recovery
+	// TrustEmptyServers makes this server's vote count even if its disk was emptied and it may have lost acknowledged writes
 	// (trustEmptyServers=true).
-	TrustEmpty       bool
-	Logger           zerolog.Logger
-	OnRoleChange     func(mode string)   // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
-	OnElected        func(wire.ServerID) // called with the elected leader, and with wire.Nobody before each election
-	OnDigestMismatch func()              // called on a digest mismatch
-	ReadOnlyOptions  ReadOnlyOptions
-	Node             node.Options // options of the node state machine; the peer sets the server id and the read-only delay
+	TrustEmptyServers bool
+	Logger            zerolog.Logger
+	OnRoleChange      func(mode string)   // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
+	OnElected         func(wire.ServerID) // called with the elected leader, and with wire.Nobody before each election
+	OnDigestMismatch  func()              // called on a digest mismatch
+	ReadOnlyOptions   ReadOnlyOptions
+	Node              node.Options // options of the node state machine; the peer sets the server id and the read-only delay
 }
 
 // Peer is the actor that drives a server's roles, like ZooKeeper's QuorumPeer.
@@ -57,14 +57,14 @@ type Peer struct {
 	checksACLs        map[wire.ServerID]bool  // whether each server checks ACLs, according to its last Hello
 	elector           *actor.PID
 	role              *actor.PID
-	has               peermsg.LogPosition // this server's log position when it started serving
+	servingPosition   peermsg.LogPosition // this server's log position when it started serving
 	readOnly          *actor.PID          // serves reads while there is no leader; nil once it has stopped
 	created           []wire.SessionID    // sessions created while not serving, to be marked as global
 	position          zab.Position
 	node              *node.Machine               // decides whether this server votes, leads and serves
 	status            atomic.Pointer[node.Status] // the latest status of node, for the links' goroutines
 	since             time.Time                   // when this server stopped serving, or started; zero while it serves
-	forked            string                      // how this server's log has diverged from the ensemble's; "" if it has not
+	divergence        string                      // how this server's log has diverged from the ensemble's; "" if it has not
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
 	bootstrapState
 }
@@ -76,31 +76,31 @@ func New(o Options) *Peer {
 		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool),
 		standaloneMembers: make(map[wire.ServerID]time.Time),
 		bootstrapState:    newBootstrapState(), node: node.New(o.Node)}
-	p.position.Resume(o.CarryOver)
-	p.clusterVersion.Store(uint32(o.CarryOver.ClusterVersion))
+	p.position.RestoreRetainedState(o.RecoveredLog)
+	p.clusterVersion.Store(uint32(o.RecoveredLog.ClusterVersion))
 	return p
 }
 
 // Receive implements actor.Actor.
 func (p *Peer) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *heard:
+	case *messageReceived:
 		p.onPeerMessage(c, m)
-	case *up:
+	case *linkUp:
 		p.onUp(c, m)
-	case *down:
+	case *linkDown:
 		p.onDown(c, m)
-	case *met:
-		p.onMet(c, m)
-	case *unlisted:
-		p.await(c, m.peer, false)
-	case *asked:
+	case *helloReceived:
+		p.onHello(c, m)
+	case *rejectedAsNonMember:
+		p.awaitPeer(c, m.peer, false)
+	case *clientPortProbed:
 		p.onAsked(c, m)
 	case *checkStandalone:
 		p.onCheckStandalone(c)
-	case *answered:
+	case *standaloneChecked:
 		p.onAnswered(m)
-	case *answers:
+	case *portStatus:
 		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: m.peer, Listening: m.open}})
 	case *txlog.Flushed:
 		p.onFlushed(c, m)
@@ -114,7 +114,7 @@ func (p *Peer) Receive(c actor.Context) {
 		p.onServing(c, m)
 	case *role.LogDiverged:
 		if m.Role.Equal(p.role) {
-			p.forked = m.Reason
+			p.divergence = m.Reason
 		}
 	case *role.ConfigChanged:
 		p.onConfigured(c, m)
@@ -122,20 +122,20 @@ func (p *Peer) Receive(c actor.Context) {
 		p.onUnknownPeer(c, m)
 	case *Fence:
 		p.perform(c, p.node.Fence(node.Fence{Reason: m.Reason}))
-	case *silent:
+	case *nonMemberTimeout:
 		p.dropUnknownPeer(c, m.id)
 	case *role.ClusterVersionChanged:
-		p.onRaised(c, m)
+		p.onClusterVersionChanged(c, m)
 	case *role.Ended:
 		p.onRoleEnded(c, m)
 	case *role.SnapshotReceived:
 		c.Send(c.Parent(), &RestartFromSnapshot{Finish: m.Finish})
-	case *timer, *probed, *discovered, *observed, *actor.Stopping:
+	case *timer, *probed, *discovered, *probeReceived, *actor.Stopping:
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
 	case *StepDown, *RequestLeadership, *role.StepDown, *role.PauseClients, *leader.MembershipRequest:
-		p.receiveLead(c)
+		p.receiveLeadership(c)
 	case *Shutdown:
 		p.perform(c, p.node.Shutdown())
 	case *actor.Terminated:
@@ -155,8 +155,8 @@ func (p *Peer) receiveNode(c actor.Context) {
 	case *probed:
 		p.perform(c, p.node.OnProbeResult(p.facts(), m.address, m.lineage))
 	case *discovered:
-		p.perform(c, p.node.Discovered(p.facts(), m.addresses))
-	case *observed:
+		p.perform(c, p.node.OnSeedsResolved(p.facts(), m.addresses))
+	case *probeReceived:
 		p.perform(c, p.node.OnPeerLineage(p.facts(), m.lineage, m.trusted))
 	case *actor.Stopping:
 		if p.o.Ensemble != nil {
@@ -181,24 +181,24 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	var hello atomic.Pointer[peermsg.Hello] // the last Hello received from this peer
 	p.withLineage(&o)
 	o.CheckHello = p.checkVersion(o.CheckHello)
-	o.OnHello = func(_ actor.Context, h peermsg.Hello) { tell(&met{id, h}) }
-	o.OnNotMember = func(actor.Context) { tell(&unlisted{id}) }
-	o.OnReachable = func(_ actor.Context, open bool) { tell(&answers{id, open}) }
+	o.OnHello = func(_ actor.Context, h peermsg.Hello) { tell(&helloReceived{id, h}) }
+	o.OnRejectedAsNonMember = func(actor.Context) { tell(&rejectedAsNonMember{id}) }
+	o.OnReachable = func(_ actor.Context, open bool) { tell(&portStatus{id, open}) }
 	o.OnUp = func(_ actor.Context, h peermsg.Hello) {
 		clusterVersion.Store(uint32(h.ClusterVersions.High))
 		hello.Store(&h)
-		tell(&up{id, h.ClusterVersions.High, config.ChecksACLs(h.Settings)})
+		tell(&linkUp{id, h.ClusterVersions.High, config.PeerEnforcesACLs(h.SharedSettings)})
 	}
 	losses := new(atomic.Int32)
-	o.OnDown = func(actor.Context, error) { tell(p.lost(root, id, losses)) }
+	o.OnDown = func(actor.Context, error) { tell(p.notifyLinkDown(root, id, losses)) }
 	o.Deliver = func(b []byte) error {
-		m, err := peermsg.UnpackPeer(b)
+		m, err := peermsg.UnpackMessage(b)
 		if err != nil {
 			return err
 		}
 		info, joins := m.(*peermsg.FollowerInfo)
 		if joins {
-			info.ClusterVersion, info.HoldsClusterVersion = uint8(clusterVersion.Load()), config.HoldsClusterVersion(hello.Load().Settings)
+			info.ClusterVersion, info.BlocksAutoFinalize = uint8(clusterVersion.Load()), config.PeerHoldsClusterVersion(hello.Load().SharedSettings)
 		}
 		_, notified := m.(*peermsg.Notification)
 		if joins || notified { // check again, because this server may have received data since the handshake
@@ -207,7 +207,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 			}
 		}
 		if role := p.direct(losses); notified || role == nil {
-			tell(&heard{id, m})
+			tell(&messageReceived{id, m})
 		} else {
 			root.Send(role, received(id, m))
 		}
@@ -217,15 +217,15 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	p.links[id] = p.spawn(c, "link", func() actor.Actor { return link.New(o) })
 }
 
-// lost tells the role that a link is down. It runs on the link's goroutine rather than the peer's, so that the role
+// notifyLinkDown tells the role that a link is down. It runs on the link's goroutine rather than the peer's, so that the role
 // sees the disconnect before any message from the next connection.
-func (p *Peer) lost(root *actor.RootContext, id wire.ServerID, losses *atomic.Int32) *down {
+func (p *Peer) notifyLinkDown(root *actor.RootContext, id wire.ServerID, losses *atomic.Int32) *linkDown {
 	told := p.direct(losses)
 	losses.Add(1)
 	if told != nil {
 		root.Send(told, &role.PeerDisconnected{Peer: id})
 	}
-	return &down{peer: id, told: told, losses: losses}
+	return &linkDown{peer: id, notified: told, losses: losses}
 }
 
 // direct returns the role actor to which a link may deliver messages directly, or nil if they must go through the peer.
@@ -248,7 +248,7 @@ func received(from wire.ServerID, m peermsg.PeerMessage) *role.Received {
 }
 
 // onPeerMessage handles a message of another server, or passes it on to the elector or the role.
-func (p *Peer) onPeerMessage(c actor.Context, m *heard) {
+func (p *Peer) onPeerMessage(c actor.Context, m *messageReceived) {
 	if n, ok := m.message.(*peermsg.Notification); ok {
 		c.Send(p.elector, &elector.Received{From: m.from, Notification: n})
 	}
@@ -265,27 +265,27 @@ func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
 	role.NewOutbox(p.senders).SendNow(c, to, m)
 }
 
-func (p *Peer) onUp(c actor.Context, m *up) {
+func (p *Peer) onUp(c actor.Context, m *linkUp) {
 	p.reachable[m.peer], p.clusterVersions[m.peer] = true, m.clusterVersion
 	p.node.PeerConnected(m.peer)
 	p.perform(c, nil)
-	delete(p.elsewhere, m.peer)
+	delete(p.unconnectedWithData, m.peer)
 	delete(p.standaloneMembers, m.peer)
 	p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
 	p.onSettings(c, m)
 	c.Send(p.elector, &elector.PeerConnected{Peer: m.peer})
 }
 
-func (p *Peer) onDown(c actor.Context, m *down) {
-	if n := p.node.Notification(m.peer); n != nil && n.LastZxid != 0 {
-		p.elsewhere[m.peer] = true
+func (p *Peer) onDown(c actor.Context, m *linkDown) {
+	if n := p.node.LastNotification(m.peer); n != nil && n.LastZxid != 0 {
+		p.unconnectedWithData[m.peer] = true
 	}
 	delete(p.reachable, m.peer)
 	delete(p.clusterVersions, m.peer)
 	p.node.PeerDisconnected(m.peer)
 	p.perform(c, nil)
 	c.Send(p.elector, &elector.PeerDisconnected{Peer: m.peer})
-	if p.role != nil && !p.role.Equal(m.told) {
+	if p.role != nil && !p.role.Equal(m.notified) {
 		c.Send(p.role, &role.PeerDisconnected{Peer: m.peer})
 	}
 	m.losses.Add(-1)

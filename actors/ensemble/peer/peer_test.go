@@ -18,11 +18,11 @@ func TestPeer_LinkReportsDisconnectDirectlyToLeaderOrFollower(t *testing.T) {
 	got := make(chan any, 10)
 	current := root.Spawn(actor.PropsFromFunc(func(c actor.Context) { got <- c.Message() }))
 	p := New(Options{})
-	if d := p.lost(root, 2, new(atomic.Int32)); d.peer != 2 || d.told != nil {
+	if d := p.notifyLinkDown(root, 2, new(atomic.Int32)); d.peer != 2 || d.notified != nil {
 		t.Errorf("without a role: got %+v, want peer 2 and nobody to tell", d)
 	}
 	p.route.Store(current)
-	if d := p.lost(root, 2, new(atomic.Int32)); d.told != current {
+	if d := p.notifyLinkDown(root, 2, new(atomic.Int32)); d.notified != current {
 		t.Errorf("disconnect = %+v, want it sent to the current role", d)
 	}
 	for late := time.After(10 * time.Second); ; {
@@ -42,10 +42,10 @@ func TestPeer_LinkReportsDisconnectDirectlyToLeaderOrFollower(t *testing.T) {
 // has just joined.
 func TestPeer_LeaderOrFollowerSeesDisconnectBeforeReconnect(t *testing.T) {
 	s := actortest.New(t)
-	current := s.Recorder("the role", nil)
+	current := s.NewRecorder("the role", nil)
 	p, losses := New(Options{}), new(atomic.Int32)
-	p.elector = s.Recorder("the elector", nil).PID
-	lost := p.lost(actor.NewActorSystem().Root, 2, losses)
+	p.elector = s.NewRecorder("the elector", nil).PID
+	lost := p.notifyLinkDown(actor.NewActorSystem().Root, 2, losses)
 	p.role = current.PID
 	p.route.Store(p.role)
 	if p.direct(losses) != nil {
@@ -53,7 +53,7 @@ func TestPeer_LeaderOrFollowerSeesDisconnectBeforeReconnect(t *testing.T) {
 	}
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
-			if m, ok := c.Message().(*down); ok {
+			if m, ok := c.Message().(*linkDown); ok {
 				p.onDown(c, m)
 				c.Send(c.Parent(), p.direct(losses))
 			}

@@ -21,21 +21,21 @@ type (
 	ServingReadOnly struct{ Role *actor.PID }
 )
 
-// read enters read-only mode if this server has been without a leader for LeaderlessDelay.
-func (p *Peer) read(c actor.Context) {
+// enterReadOnly enters read-only mode if this server has been without a leader for LeaderlessDelay.
+func (p *Peer) enterReadOnly(c actor.Context) {
 	if !p.node.EnterReadOnly(time.Since(p.since)) {
 		return
 	}
-	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, Local: p.o.LocalSessions, ClusterVersion: uint8(p.clusterVersion.Load()), WallMillis: inject.Clock(c).UnixMilli()}
+	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, LocalSessions: p.o.LocalSessions, ClusterVersion: uint8(p.clusterVersion.Load()), WallMillis: inject.ServerTime(c).UnixMilli()}
 	p.readOnly = p.spawn(c, "reader", func() actor.Actor { return readonly.New(o) })
 	p.o.ReadOnlyOptions.OnStart()
 	p.o.Logger.Warn().Str("code", "read_only").Dur("for_ms", time.Since(p.since)).Msg("this server has no leader, and has entered read-only mode")
 	c.Send(c.Parent(), &ServingReadOnly{Role: p.readOnly})
 }
 
-// endReads leaves read-only mode when no leader or follower role takes over. It sends Suspended, which makes the
+// leaveReadOnly leaves read-only mode when no leader or follower role takes over. It sends Suspended, which makes the
 // gateway close the read-only connections, just as it does when a leader is elected.
-func (p *Peer) endReads(c actor.Context) {
+func (p *Peer) leaveReadOnly(c actor.Context) {
 	if p.readOnly != nil {
 		c.Stop(p.readOnly)
 	}
@@ -45,6 +45,6 @@ func (p *Peer) endReads(c actor.Context) {
 func (p *Peer) onTerminated(c actor.Context, m *actor.Terminated) {
 	if p.readOnly != nil && m.Who.Equal(p.readOnly) {
 		p.readOnly = nil
-		p.perform(c, p.node.ReaderStopped())
+		p.perform(c, p.node.OnReadOnlyRoleStopped())
 	}
 }

@@ -22,7 +22,7 @@ import (
 func TestReadOnly_WaitsUntilTheDiskIsRead(t *testing.T) {
 	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{LeaderlessDelay: time.Second, OnStart: func() { t.Fatal("read-only mode started too early") }}})
 	p.since = time.Now().Add(-time.Hour)
-	p.read(nil)
+	p.enterReadOnly(nil)
 }
 
 // TestPeer_LocalSessionsHaveOneOwnerAtATime: clients are not told of a leader while the read-only role still owns the local
@@ -30,17 +30,17 @@ func TestReadOnly_WaitsUntilTheDiskIsRead(t *testing.T) {
 func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	s := actortest.New(t)
 	working, resume := make(chan bool), make(chan bool)
-	asked := make(chan *actor.PID, 10)
-	nodes := s.Recorder("the tree", func(c actor.Context) {
+	queried := make(chan *actor.PID, 10)
+	nodes := s.NewRecorder("the tree", func(c actor.Context) {
 		if _, ok := c.Message().(*tree.ListSessions); ok {
 			c.Respond(&responder.SessionList{})
-			asked <- c.Sender()
+			queried <- c.Sender()
 		}
 	})
 	o := standaloneOptions(s, answeringLog(s))
 	o.Leader.Tree, o.Follower.Tree = nodes.PID, nodes.PID
-	o.CarryOver.Config.Voters = []wire.ServerID{1, 2} // server 2 is unreachable, so there is no quorum
-	o.CarryOver.ClusterVersion = schema.MaxClusterVersion
+	o.RecoveredLog.Config.Voters = []wire.ServerID{1, 2} // server 2 is unreachable, so there is no quorum
+	o.RecoveredLog.ClusterVersion = schema.MaxClusterVersion
 	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, OnStart: func() {}}
 	o.Leader.LocalSessions = true
 	o.LocalSessions = clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},
@@ -50,11 +50,11 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	<-working
 
 	s.SendToActor(&role.ConfigChanged{ConfigChanged: zab.ConfigChanged{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
-	leader := <-asked
+	leader := <-queried
 	s.SendToActor(&role.Serving{Role: leader})
-	s.SendToActor(&role.Ended{Role: leader, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.Ended{Role: leader, Reason: "for the test", CarryOver: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
-	<-asked // wait until the next leader has queried the tree
+	<-queried // wait until the next leader has queried the tree
 	resume <- true
 	if again := next[*Serving](t, s); again.Role.Equal(leader) {
 		t.Error("a role that has ended is reported as serving")

@@ -37,12 +37,12 @@ func (p *Peer) awaitLog(c actor.Context) {
 }
 
 func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
-	p.perform(c, p.node.Flushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid, EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
-		LogIntact: m.LogIntact, Imported: m.Imported, UnverifiedImport: m.UnverifiedImport, TrustEmpty: p.o.TrustEmpty}))
+	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid, EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
+		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers}))
 }
 
-// begin spawns the leader or follower actor after an election.
-func (p *Peer) begin(c actor.Context, f node.StartRole) {
+// startRole spawns the leader or follower actor after an election.
+func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 	p.o.OnElected(f.Leader)
 	p.position.NeedSnapshot = p.node.NeedSnapshot()
 	if f.Leader == p.o.Self {
@@ -53,7 +53,7 @@ func (p *Peer) begin(c actor.Context, f node.StartRole) {
 	} else {
 		o := p.o.Follower
 		o.Position, o.Senders = p.position, p.senders
-		o.Zab.LeaderVersion = p.clusterVersions[f.Leader]
+		o.Zab.LeaderClusterVersion = p.clusterVersions[f.Leader]
 		o.Zab.Leader, o.Zab.JoinID, o.Zab.Voter = f.Leader, p.node.NextJoinID(f.Leader, inject.Wall().UnixNano()), p.servers().IsVoter(p.o.Self)
 		p.role = p.spawn(c, "follower", func() actor.Actor { return follower.New(o) })
 		if !p.reachable[f.Leader] {
@@ -73,7 +73,7 @@ func (p *Peer) leads() bool { return p.node.Leader() == p.o.Self }
 
 func (p *Peer) onServing(c actor.Context, m *role.Serving) {
 	if p.role != nil && m.Role.Equal(p.role) {
-		p.has = m.LogPosition
+		p.servingPosition = m.LogPosition
 		p.perform(c, p.node.OnRoleServing())
 	}
 }
@@ -86,16 +86,16 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 		p.created = nil
 		c.Send(p.role, &clients.OwnLocalSessions{Sessions: p.o.LocalSessions})
 	}
-	p.forked = ""
-	p.dropFormer(c)
+	p.divergence = ""
+	p.dropFormerVoters(c)
 	mode := p.mode()
 	p.o.OnRoleChange(mode)
 	if f.FirstOfLeadership {
-		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.has.CurrentEpoch)).
+		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.servingPosition.CurrentEpoch)).
 			Dur("took_ms", time.Since(p.since)).Msg("the ensemble has a leader; serving clients")
 	}
 	p.since = time.Time{}
-	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.has})
+	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.servingPosition})
 	c.Send(c.Parent(), &Serving{Role: p.role, Leader: p.leaderInfo()})
 }
 
@@ -135,7 +135,7 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 	e.Str("role", p.mode()).Str("why", m.Reason).Msg("this server has stopped following or leading")
 	p.role = nil
 	p.route.Store(nil)
-	p.position.Resume(m.CarryOver)
+	p.position.RestoreRetainedState(m.CarryOver)
 	p.created = append(p.created, m.CreatedSessions...)
 	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt, SuspendCandidacy: m.SuspendCandidacy}))
 }

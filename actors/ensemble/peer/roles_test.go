@@ -33,7 +33,7 @@ func startStandalone(t *testing.T) (s *actortest.Harness, log *actortest.Recorde
 
 // answeringLog returns a fake log actor that is empty and acknowledges writes at once.
 func answeringLog(s *actortest.Harness) *actortest.Recorder {
-	return s.Recorder("the log", func(c actor.Context) {
+	return s.NewRecorder("the log", func(c actor.Context) {
 		switch m := c.Message().(type) {
 		case *txlog.Flush:
 			c.Respond(&txlog.Flushed{LogIntact: true})
@@ -49,12 +49,12 @@ func answeringLog(s *actortest.Harness) *actortest.Recorder {
 
 // standaloneOptions returns the options for a standalone server's peer, with a fake tree actor.
 func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
-	nodes := s.Recorder("the tree", func(c actor.Context) {
+	nodes := s.NewRecorder("the tree", func(c actor.Context) {
 		if _, ok := c.Message().(*tree.ListSessions); ok {
 			c.Respond(&responder.SessionList{})
 		}
 	})
-	return Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID, OnRoleChange: func(string) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
+	return Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID, OnRoleChange: func(string) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
 		Leader: leader.Options{Log: log.PID, Tree: nodes.PID, Zab: zab.Options{Self: 1}, TickTime: time.Hour,
 			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}
 }
@@ -79,7 +79,7 @@ func TestPeer_StartsElectionWhenLeaderOrFollowerStops(t *testing.T) {
 	actortest.NextMessage[*txlog.Flush](log)
 	first := next[*Serving](t, s)
 	s.SendToActor(&role.Ended{Role: s.Actor, Reason: "not from the role"})
-	s.SendToActor(&role.Ended{Role: first.Role, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.Ended{Role: first.Role, Reason: "for the test", CarryOver: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
 	if second := next[*Serving](t, s); second.Role.Equal(first.Role) {
 		t.Error("the ended role serves again, want a new role")
@@ -128,7 +128,7 @@ func TestPeer_ShutdownStopsLeaderOrFollowerFirst(t *testing.T) {
 func TestPeer_IgnoresResultOfASupersededElection(t *testing.T) {
 	s := actortest.New(t)
 	roles := make(map[string]bool)
-	log := s.Recorder("the log", func(c actor.Context) {
+	log := s.NewRecorder("the log", func(c actor.Context) {
 		switch m := c.Message().(type) {
 		case *txlog.Flush:
 			c.Respond(&txlog.Flushed{})

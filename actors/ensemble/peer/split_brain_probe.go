@@ -20,7 +20,9 @@ const probeTimeout = 2 * time.Second
 
 // lineage returns the summary of this server's history that servers compare to detect a split brain. Any goroutine may
 // call it.
-func (p *Peer) lineage() peermsg.Lineage { return p.status.Load().Lineage(p.o.Ensemble.LocalState()) }
+func (p *Peer) lineage() peermsg.SplitBrainInfo {
+	return p.status.Load().Lineage(p.o.Ensemble.LocalState())
+}
 
 // answerProbes installs the handler for other servers' split-brain probes. Every probe is answered. An unauthenticated
 // probe affects this server only if reconfiguration is enabled, since unknown servers may then connect anyway.
@@ -29,10 +31,10 @@ func (p *Peer) answerProbes(c actor.Context) {
 		return
 	}
 	self, root := c.Self(), c.ActorSystem().Root
-	p.o.Ensemble.OnProbe(func(q link.DiscoveryCaller) peermsg.Lineage {
+	p.o.Ensemble.OnProbe(func(q link.DiscoveryCaller) peermsg.SplitBrainInfo {
 		own := p.lineage() // read before handling the probe, so that both servers compare the same two lineages
 		if q.Authenticated || p.o.Node.Reconfig {
-			root.Send(self, &observed{*q.Info.Lineage, q.Authenticated})
+			root.Send(self, &probeReceived{*q.Info.SplitBrainInfo, q.Authenticated})
 		}
 		return own
 	})
@@ -44,17 +46,17 @@ func (p *Peer) withLineage(o *link.Options) {
 	hello, check := o.Hello, o.CheckHello
 	o.Hello = func() peermsg.Hello {
 		h, own := hello(), p.lineage()
-		h.Lineage = &own
+		h.SplitBrainInfo = &own
 		return h
 	}
 	o.CheckHello = func(h peermsg.Hello) error {
-		if err := check(h); err != nil || h.Lineage == nil {
+		if err := check(h); err != nil || h.SplitBrainInfo == nil {
 			return err
 		}
-		switch verdict := node.CompareLineage(p.lineage(), *h.Lineage); {
-		case verdict == node.Mismatched:
+		switch verdict := node.CompareLineage(p.lineage(), *h.SplitBrainInfo); {
+		case verdict == node.StandaloneDataMismatch:
 			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
-		case verdict.RefusesLink():
+		case verdict.ForbidsConnection():
 			return errors.New("split brain: the two servers have different histories; see 'troupe status' on both")
 		}
 		return nil
@@ -62,7 +64,7 @@ func (p *Peer) withLineage(o *link.Options) {
 }
 
 // describe describes another ensemble for operators, from the lineage of one of its members.
-func describe(l peermsg.Lineage) string {
+func describe(l peermsg.SplitBrainInfo) string {
 	state := "without a quorum"
 	switch {
 	case l.Fenced:
@@ -73,40 +75,40 @@ func describe(l peermsg.Lineage) string {
 	return fmt.Sprintf("server %d at %.255q, %s, %s", l.Server, l.Address, state, describeData(l))
 }
 
-func describeData(l peermsg.Lineage) string {
+func describeData(l peermsg.SplitBrainInfo) string {
 	return fmt.Sprintf("voters: %d, znodes: %d, zxid: %v", l.Voters, l.Znodes, l.AppliedZxid)
 }
 
 // explain converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
 func (p *Peer) explain(d node.Diagnosis) health.Reason {
 	var diverged health.Reason
-	if p.forked != "" {
-		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.forked}
+	if p.divergence != "" {
+		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.divergence}
 	}
 	switch d.UnavailableCause {
 	case node.FormerQuorumLost:
-		return reason.FormerQuorumLost.New(numbers(d.Missing))
+		return reason.FormerQuorumLost.New(formatIDs(d.MissingFormerVoters))
 	case node.NotMember:
-		return p.because(reason.NotAMember, d.Unreachable...)
+		return p.reasonWithDetails(reason.NotAMember, d.Unreachable...)
 	case node.Removed:
-		if conflict := p.because(reason.NotAMember, d.Unreachable...); conflict.Code != reason.NotAMember.Code() {
+		if conflict := p.reasonWithDetails(reason.NotAMember, d.Unreachable...); conflict.Code != reason.NotAMember.Code() {
 			return conflict
 		}
 		return reason.NotAMember.New()
 	case node.NoQuorum:
-		return p.because(reason.NoQuorum, d.Unreachable...)
+		return p.reasonWithDetails(reason.NoQuorum, d.Unreachable...)
 	case node.QuorumDataLost:
 		return reason.QuorumDataLost.New()
-	case node.StandaloneDiffers:
+	case node.StandaloneDataDiffers:
 		return reason.DigestMismatch.New(fmt.Sprintf("this server and server %d each ran standalone, and their data differ", d.Peer))
-	case node.StandaloneRejected:
+	case node.StandaloneDataRejected:
 		return reason.ClusterIDMismatch.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone)
 	case node.LogsDiverged:
 		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:
 		return cmp.Or(diverged, reason.Syncing.New())
 	case node.LeaderUnreachable:
-		return cmp.Or(diverged, p.because(reason.LeaderUnreachable, d.Leader))
+		return cmp.Or(diverged, p.reasonWithDetails(reason.LeaderUnreachable, d.Leader))
 	case node.StaleConfig:
 		return cmp.Or(diverged, reason.ConfigSuperseded.New(fmt.Sprintf("%.255q", d.Address)))
 	case node.ProbingForEnsemble:
@@ -114,5 +116,5 @@ func (p *Peer) explain(d node.Diagnosis) health.Reason {
 	case node.JoinOnly:
 		return reason.StartAsFollower.New()
 	}
-	return cmp.Or(diverged, p.missing(d.Unreachable), reason.NoLeaderElected.New())
+	return cmp.Or(diverged, p.bootstrapBlocker(d.Unreachable), reason.NoLeaderElected.New())
 }

@@ -42,12 +42,12 @@ func (p *Peer) onCheckStandalone(c actor.Context) {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), clientProbeTimeout)
 			defer cancel()
-			root.Send(self, &answered{id, p.o.Ensemble.RunsStandalone(ctx, id)})
+			root.Send(self, &standaloneChecked{id, p.o.Ensemble.RunsStandalone(ctx, id)})
 		}()
 	}
 }
 
-func (p *Peer) onAnswered(m *answered) {
+func (p *Peer) onAnswered(m *standaloneChecked) {
 	logged, known := p.standaloneMembers[m.peer]
 	switch {
 	case p.reachable[m.peer]:

@@ -35,7 +35,7 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.since {
 		return
 	}
-	p.read(c)
+	p.enterReadOnly(c)
 	p.probeClientPorts(c)
 	o, waited, logAfter := p.unavailability(), time.Since(p.since), m.logAfter
 	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.why.Code, Text: o.String()}})
@@ -71,10 +71,10 @@ func (p *Peer) unavailability() *unavailability {
 func (o *unavailability) String() string {
 	var details []string
 	if len(o.Unreachable) > 0 {
-		details = append(details, "unreachable: "+numbers(o.Unreachable))
+		details = append(details, "unreachable: "+formatIDs(o.Unreachable))
 	}
 	if len(o.EmptyVoters) > 0 {
-		details = append(details, "empty: "+numbers(o.EmptyVoters))
+		details = append(details, "empty: "+formatIDs(o.EmptyVoters))
 	}
 	if o.Leader != wire.Nobody {
 		details = append(details, fmt.Sprint("leader: ", o.Leader))
@@ -88,14 +88,14 @@ func (o *unavailability) String() string {
 	return fmt.Sprintf("%s (%s)", o.why.Text, strings.Join(details, "; "))
 }
 
-// numbers formats server ids, separated by spaces.
-func numbers(ids []wire.ServerID) string {
+// formatIDs formats server ids, separated by spaces.
+func formatIDs(ids []wire.ServerID) string {
 	return strings.Trim(fmt.Sprint(role.ServerIDsForLog(ids)), "[]")
 }
 
-// because returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has
+// reasonWithDetails returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has
 // a data conflict with this server, the conflict replaces symptom, because starting the servers would not help.
-func (p *Peer) because(symptom reason.Kind, unreachable ...wire.ServerID) health.Reason {
+func (p *Peer) reasonWithDetails(symptom reason.Kind, unreachable ...wire.ServerID) health.Reason {
 	if p.o.Ensemble == nil {
 		return symptom.New()
 	}

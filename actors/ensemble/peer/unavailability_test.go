@@ -24,7 +24,7 @@ func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: c}})
+		p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: c}})
 		p.node.Received(2, &peermsg.Notification{})
 		if got := p.unavailability().String(); got != want {
 			t.Errorf("weights %q: reason = %q, want %q", weights, got, want)
@@ -32,17 +32,19 @@ func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 	}
 }
 
-// troubled is a fake Ensemble in which every server is unreachable, with a reason.
-type troubled struct {
+// unreachableEnsemble is a fake Ensemble in which every server is unreachable, with a reason.
+type unreachableEnsemble struct {
 	Ensemble
 	conflicts map[wire.ServerID]health.Reason
 }
 
 // DataConflict implements Ensemble.
-func (e troubled) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
+func (e unreachableEnsemble) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
 
 // UnreachableReason implements Ensemble.
-func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerDown.Format(id, "a:1") }
+func (unreachableEnsemble) UnreachableReason(id wire.ServerID) string {
+	return reason.PeerDown.Format(id, "a:1")
+}
 
 // TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, once they have
 // answered, that they have lost their data.
@@ -51,7 +53,7 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(Options{Self: 1, Ensemble: troubled{}, CarryOver: zab.CarryOver{Config: c}})
+	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{}, RecoveredLog: zab.RetainedState{Config: c}})
 	if got := p.unavailability().String(); got != "too few voters can be reached; "+reason.PeerDown.Format(2, "a:1")+"; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 2 3; voters needed: 2)" {
 		t.Errorf("reason = %q, want too few voters, with the cause for servers 2 and 3", got)
 	}
@@ -70,7 +72,7 @@ func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(Options{Self: 1, Ensemble: troubled{}, CarryOver: zab.CarryOver{Config: c}})
+	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{}, RecoveredLog: zab.RetainedState{Config: c}})
 	p.node.Received(2, &peermsg.Notification{State: peermsg.Following, Leader: 3})
 	if got := p.unavailability().String(); got != "the ensemble has a leader, and this server has no link to it; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
 		t.Errorf("reason = %q, want that leader 3 is unreachable", got)
@@ -88,7 +90,7 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: c.WithFormer([]quorum.Config{former})}})
+	p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: c.WithFormerConfigs([]quorum.Config{former})}})
 	for id := range wire.ServerID(2) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
@@ -104,7 +106,7 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(Options{Self: 3, CarryOver: zab.CarryOver{Config: c}})
+	p := New(Options{Self: 3, RecoveredLog: zab.RetainedState{Config: c}})
 	p.position.LastZxid = 7
 	for last, want := range map[wire.Zxid]health.Reason{0: reason.OnlyObserverHasData.New(3), 7: reason.NoLeaderElected.New()} {
 		for id := range wire.ServerID(2) {
@@ -118,8 +120,8 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 
 func TestUnavailableReason_NamesDataConflictThatPreventsAQuorum(t *testing.T) {
 	conflict := reason.RestoreConflict.New("server 2 has live data")
-	p := New(Options{Self: 1, Ensemble: troubled{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
-		CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
+		RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	want := health.Reason{Code: "restore_conflict", Text: conflict.Text + "; " + reason.PeerDown.Format(3, "a:1")}
 	if got := p.unavailability().why; got != want {
 		t.Errorf("reason = %#v, want %#v", got, want)

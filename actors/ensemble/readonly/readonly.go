@@ -17,7 +17,7 @@ import (
 )
 
 // tickEvery is how often the actor looks for sessions that have expired.
-const tickEvery = 2 * sessions.ForwardInterval
+const tickEvery = 2 * sessions.TouchForwardInterval
 
 // Messages that the actor sends to itself.
 type (
@@ -29,7 +29,7 @@ type (
 type Options struct {
 	Self           wire.ServerID
 	Tree           *actor.PID
-	Local          *clients.LocalSessions // the local sessions, owned by this actor; nil if they are disabled
+	LocalSessions  *clients.LocalSessions // the local sessions, owned by this actor; nil if they are disabled
 	ClusterVersion uint8                  // cluster version of the last record applied
 	WallMillis     int64                  // wall clock, milliseconds since 1970
 }
@@ -45,14 +45,14 @@ type Role struct {
 // New returns a Role actor.
 func New(o Options) *Role {
 	r := &Role{o: o, started: time.Now()}
-	r.sessions = sessions.NewReadOnlySessions(o.Self, o.Local.Sessions(), o.ClusterVersion, tickEvery, r.now(), o.WallMillis)
+	r.sessions = sessions.NewReadOnlySessions(o.Self, o.LocalSessions.Sessions(), o.ClusterVersion, tickEvery, r.now(), o.WallMillis)
 	return r
 }
 
 // now returns the monotonic time used for session timeouts.
 func (r *Role) now() time.Duration {
-	if r.o.Local != nil {
-		return r.o.Local.Now()
+	if r.o.LocalSessions != nil {
+		return r.o.LocalSessions.Now()
 	}
 	return time.Since(r.started)
 }
@@ -62,19 +62,19 @@ func (r *Role) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *sessions.Admit:
 		answer := r.sessions.Admit(m, r.now())
-		r.o.Local.ReportMetrics()
+		r.o.LocalSessions.ReportMetrics()
 		clients.SendToTree(c, r.o.Tree, answer)
 	case *sessions.Touch:
 		r.sessions.Touch(m.Session, r.now())
 	case *sessions.Submit:
 		r.sessions.Submit(m)
-		r.o.Local.ReportMetrics()
+		r.o.LocalSessions.ReportMetrics()
 	case *tree.GetStats:
-		c.RequestWithCustomSender(r.o.Tree, &tree.GetStats{IncludeLists: m.IncludeLists, LocalSessionExpiry: r.o.Local.ExpiryTimes()}, c.Sender())
+		c.RequestWithCustomSender(r.o.Tree, &tree.GetStats{IncludeLists: m.IncludeLists, LocalSessionExpiry: r.o.LocalSessions.ExpiryTimes()}, c.Sender())
 	case tick:
 		over := r.sessions.Tick(r.now())
-		r.o.Local.ReportMetrics()
-		r.o.Local.ReportExpired(c, r.o.Tree, over)
+		r.o.LocalSessions.ReportMetrics()
+		r.o.LocalSessions.ReportExpired(c, r.o.Tree, over)
 		r.tickLater(c)
 	case *actor.Started:
 		r.tickLater(c)

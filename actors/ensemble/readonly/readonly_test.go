@@ -18,7 +18,7 @@ func TestReadOnlyMode_PausesLocalSessionTimeouts(t *testing.T) {
 	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, true, local.Now()).(sessions.Attach); !ok {
 		t.Fatal("the local session was not created")
 	}
-	New(Options{Self: 1, Local: local, ClusterVersion: schema.MaxClusterVersion})
+	New(Options{Self: 1, LocalSessions: local, ClusterVersion: schema.MaxClusterVersion})
 	at := time.Duration(0)
 	expired := func() (n int) {
 		for end := max(at, local.Now()) + time.Minute; at < end; at += tickEvery {

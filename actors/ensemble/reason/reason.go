@@ -55,9 +55,9 @@ const (
 	// DigestMismatch says that the servers' trees differ, so that an operator has to choose one. The argument says how
 	// that was detected.
 	DigestMismatch
-	// TakeoverSourceUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
+	// OldEnsembleUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
 	// that it replicates. The format argument lists the errors for that ensemble's servers.
-	TakeoverSourceUnreachable
+	OldEnsembleUnreachable
 	// TakeoverIncomplete says that this server has copied the data of an Apache ZooKeeper ensemble, but stopped
 	// following that ensemble before the cutover.
 	TakeoverIncomplete
@@ -99,9 +99,9 @@ const (
 	// BootstrapWaiting says that servers needed for the bootstrap are unreachable. The arguments are the number needed,
 	// the unreachable addresses, and the error of one of them.
 	BootstrapWaiting
-	// WrongServerCount says that discovery finds a different number of servers than ensemble.size, or that another
+	// EnsembleSizeMismatch says that discovery finds a different number of servers than ensemble.size, or that another
 	// server has a different ensemble.size. The format arguments are this server's setting and the mismatch.
-	WrongServerCount
+	EnsembleSizeMismatch
 	// Bootstrapping says that all servers have answered, and are about to bootstrap.
 	Bootstrapping
 	// StandalonePeerHasData says that a discovered server has standalone data and is not in an ensemble yet. The format
@@ -180,7 +180,7 @@ var table = [kinds]entry{
 		"choose the data to keep; stop all servers, " +
 			"move the directory troupe in the dataDir and dataLogDir of the other servers to a safe place, " +
 			"set trustEmptyServers=true on those for one start, and start all servers"},
-	TakeoverSourceUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
+	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
 		"start its servers, or, if it is permanently lost, set trustCopiedData=true in place of follow on all new servers for one start"},
 	TakeoverIncomplete: {"takeover_incomplete", "this server has copied the data of an Apache ZooKeeper ensemble that has not handed over to it",
 		"set follow again and run 'troupe takeover', or start the servers that have taken over; if the old ensemble is permanently lost, " +
@@ -209,7 +209,7 @@ var table = [kinds]entry{
 	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers has no address of this server", "add its address, or set ensemble.address"},
 	BootstrapWaiting: {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",
 		"start it; if it is permanently gone, remove it from ensemble.servers and restart this server"},
-	WrongServerCount: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
+	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
 	StandalonePeerHasData: {"peer_has_data", "%v has standalone data, and is in no ensemble yet",

@@ -32,10 +32,10 @@ import (
 )
 
 const (
-	askInterval   = 500 * time.Millisecond // interval at which the peers' health is polled
-	askTimeout    = 2 * time.Second
-	lookupTimeout = 10 * time.Second
-	logInterval   = 30 * time.Second // interval at which a repeated reason for waiting is logged
+	healthPollInterval = 500 * time.Millisecond // interval at which the peers' health is polled
+	askTimeout         = 2 * time.Second
+	lookupTimeout      = 10 * time.Second
+	logInterval        = 30 * time.Second // interval at which a repeated reason for waiting is logged
 	// maxAddresses limits the number of peer addresses that are collected from health check responses.
 	maxAddresses = 256
 )
@@ -55,19 +55,19 @@ func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	if list := r.Metrics.Ensemble.Membership.Load(); list != nil {
 		h.Membership = list.Servers
 	}
-	if role := r.Metrics.Role(); log == nil || role == "" || role == metrics.ReadOnly {
+	if role := r.Metrics.Role(); log == nil || role == "" || role == metrics.RoleReadOnly {
 		return h
 	}
-	ends, err := log.EpochEnds(0)
-	h.ClusterID, h.EpochEnds, h.Serving = log.ClusterID(), ends, err == nil && log.IsIntact()
-	if low := log.TrimmedZxid(); low != 0 && len(ends) < wal.MaxEpochEnds {
-		h.EpochEnds = append(h.EpochEnds, low)
+	ends, err := log.LastZxidPerEpoch(0)
+	h.ClusterID, h.LastZxidPerEpoch, h.Serving = log.ClusterID(), ends, err == nil && log.IsIntact()
+	if low := log.TrimmedZxid(); low != 0 && len(ends) < wal.MaxListedEpochs {
+		h.LastZxidPerEpoch = append(h.LastZxidPerEpoch, low)
 	}
 	return h
 }
 
-// LoadHistory reads the times of earlier automatic repairs from disk, and sets the repair metrics.
-func (r *Repairer) LoadHistory() {
+// LoadRepairHistory reads the times of earlier automatic repairs from disk, and sets the repair metrics.
+func (r *Repairer) LoadRepairHistory() {
 	times, err := persistence.RepairTimes(r.Config.DataDir)
 	if err != nil {
 		r.Log.Warn().Str("code", "repair_history_unreadable").Err(err).Msg("cannot read the history of automatic repairs")
@@ -91,12 +91,12 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 	r.Metrics.SetRole("")
 	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "this server is asking its peers"))
 	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).Msg("data files are damaged; this server does not vote or serve until it has repaired them")
-	pair, q := persistence.GenerationToken(cfg.DataDir), r.newQuestioner()
+	pair, q := persistence.DataVersionToken(cfg.DataDir), r.newHealthPoller()
 	if c, ok := errors.AsType[*confirmedDamage](damage); ok {
 		return r.quarantine(finding, c.healthy)
 	}
 	said, saidAt := "", time.Time{}
-	for persistence.GenerationToken(cfg.DataDir) == pair {
+	for persistence.DataVersionToken(cfg.DataDir) == pair {
 		healthy, why := q.ask(ctx)
 		if why == "" {
 			err := r.quarantine(finding, healthy)
@@ -111,7 +111,7 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 			said, saidAt = why, time.Now()
 			r.Log.Warn().Str("code", "disk_repair_waiting").Str("reason", status.Text).Msg("this server has damaged data, and waits for a healthy quorum of its peers before it repairs itself")
 		}
-		if err := sleep(ctx, askInterval); err != nil {
+		if err := sleep(ctx, healthPollInterval); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,7 @@ func (r *Repairer) quarantine(finding string, healthy []wire.ServerID) error {
 	if err != nil {
 		return fmt.Errorf("%s, and the files cannot be quarantined: %w", finding, err)
 	}
-	r.LoadHistory()
+	r.LoadRepairHistory()
 	r.Log.Warn().Str("code", "disk_repair").Str("damage", finding).Str("quarantine", dir).Str("confirmed_by", numbers(healthy)).Int64("repairs", r.Metrics.Disk.Repairs.Load()).
 		Msg("automatic repair: the damaged files are quarantined, and the data are copied from the leader; check this server's disk")
 	r.trimQuarantine()
@@ -148,24 +148,24 @@ func (r *Repairer) trimQuarantine() {
 	}
 }
 
-// questioner polls the peers' health to decide whether this server may discard its corrupt data.
-type questioner struct {
+// healthPoller polls the peers' health to decide whether this server may discard its corrupt data.
+type healthPoller struct {
 	*Repairer
 	local     rules.LocalData
 	addresses []string
 }
 
-// newQuestioner returns a questioner with this server's cluster id and last committed zxid, read from disk.
+// newHealthPoller returns a questioner with this server's cluster id and last committed zxid, read from disk.
 // Metrics.Disk.Damaged must be set before the first call of ask.
-func (r *Repairer) newQuestioner() *questioner {
-	p := persistence.ProvenanceOf(r.Config.DataDir, r.Config.DataLogDir)
-	q := &questioner{Repairer: r, local: rules.LocalData{Self: r.Config.MyID, ClusterID: p.ClusterID, CommittedZxid: p.CommittedZxid, Empty: p.Empty}}
+func (r *Repairer) newHealthPoller() *healthPoller {
+	p := persistence.InspectDamagedData(r.Config.DataDir, r.Config.DataLogDir)
+	q := &healthPoller{Repairer: r, local: rules.LocalData{Self: r.Config.MyID, ClusterID: p.ClusterID, CommittedZxid: p.CommittedZxid, Empty: p.Empty}}
 	q.learn(r.Config.Servers)
 	return q
 }
 
 // learn adds the addresses of servers. The configuration file may lack some that were added at run time.
-func (q *questioner) learn(servers []serverlist.Server) {
+func (q *healthPoller) learn(servers []serverlist.Server) {
 	for _, s := range servers {
 		for _, address := range strings.Split(s.QuorumAddress(), "|") {
 			if s.ID != q.local.Self && !slices.Contains(q.addresses, address) && len(q.addresses) < maxAddresses {
@@ -177,7 +177,7 @@ func (q *questioner) learn(servers []serverlist.Server) {
 
 // ask sends one health check to each peer, and returns the healthy ones. why is "" if they confirm that the repair is
 // safe, and otherwise explains why it must wait.
-func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why string) {
+func (q *healthPoller) ask(ctx context.Context) (healthy []wire.ServerID, why string) {
 	addresses := slices.Concat(q.addresses, q.seeds(ctx))
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
@@ -194,24 +194,24 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 		})
 	}
 	all.Wait()
-	var peers []rules.Peer
+	var peers []rules.PeerHealth
 	for _, h := range answers {
 		if h == nil {
 			continue
 		}
 		if list, err := serverlist.Parse(h.Membership); err == nil && len(list.Voters()) > 0 {
-			peers = append(peers, rules.Peer{Health: *h, Config: list.Quorum()})
+			peers = append(peers, rules.PeerHealth{Health: *h, Config: list.QuorumConfig()})
 			if h.ClusterID != "" && h.ClusterID == q.local.ClusterID {
 				q.learn(list.Servers)
 			}
 		}
 	}
-	verdict, healthy := rules.Decide(q.local, peers)
+	verdict, healthy := rules.DecideRepair(q.local, peers)
 	return healthy, q.explain(verdict, healthy)
 }
 
 // seeds resolves ensemble.servers to addresses. It returns none if that key is not set or the DNS lookup fails.
-func (q *questioner) seeds(ctx context.Context) []string {
+func (q *healthPoller) seeds(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	// Ignore DNS errors, because the last known members are asked anyway.
@@ -219,7 +219,7 @@ func (q *questioner) seeds(ctx context.Context) []string {
 	return addresses
 }
 
-func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
+func (q *healthPoller) explain(v rules.Verdict, healthy []wire.ServerID) string {
 	byHand := fmt.Sprintf("; to discard its data and copy theirs anyway, run '%s'", RepairCommand(q.Config))
 	switch v {
 	case rules.SafeToRepair:

@@ -20,8 +20,8 @@ const (
 	scrubStep = 64 << 10
 	// housekeepingInterval is the delay of the first scrub after a start, and how often the quarantine is trimmed.
 	housekeepingInterval = time.Minute
-	// latentAskInterval is how often the peers are asked whether a repair is safe, once the scrub has found corruption.
-	latentAskInterval = 2 * time.Second
+	// latentPollInterval is how often the peers are asked whether a repair is safe, once the scrub has found corruption.
+	latentPollInterval = 2 * time.Second
 )
 
 // Scrub periodically verifies the snapshot and WAL files. If it finds corruption, it returns that error once a healthy
@@ -33,7 +33,7 @@ func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal
 	interval := r.Config.ScrubInterval
 	nextScrub, nextTrim := time.Now().Add(min(interval, housekeepingInterval)), time.Now()
 	var damage error
-	var q *questioner // polls the peers; nil until the scrub finds repairable damage
+	var q *healthPoller // polls the peers; nil until the scrub finds repairable damage
 	for {
 		if !time.Now().Before(nextTrim) {
 			r.trimQuarantine()
@@ -47,7 +47,7 @@ func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal
 			if nextScrub = time.Now().Add(interval); err == nil || errors.Is(err, persistence.ErrDamaged) {
 				damage, q = err, nil
 				if r.finishPass(damage); damage != nil && CheckRepairable(r.Config, damage, time.Now()) == nil {
-					q = r.newQuestioner()
+					q = r.newHealthPoller()
 				}
 			} else {
 				r.Log.Warn().Str("code", "scrub_failed").Err(err).Msg("the scrub could not read the data files")
@@ -61,7 +61,7 @@ func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal
 			if healthy, why := q.ask(ctx); why == "" {
 				return &confirmedDamage{damage, healthy}
 			}
-			wait = min(wait, latentAskInterval)
+			wait = min(wait, latentPollInterval)
 		}
 		if sleep(ctx, wait) != nil {
 			return nil

@@ -28,9 +28,9 @@ func (e *ensemble) warnAbsentVoters(unreachableAtBootstrap []wire.ServerID) {
 	}
 }
 
-// BootstrappedWithout implements peer.Ensemble. It persists which voters were unreachable when the ensemble
+// RecordAbsentVoters implements peer.Ensemble. It persists which voters were unreachable when the ensemble
 // bootstrapped empty, and warns about them.
-func (e *ensemble) BootstrappedWithout(unreachableAtBootstrap []wire.ServerID) {
+func (e *ensemble) RecordAbsentVoters(unreachableAtBootstrap []wire.ServerID) {
 	if len(unreachableAtBootstrap) > 0 {
 		e.warnAbsentVoters(unreachableAtBootstrap)
 		e.r.busy.Go(e.storeUnreachable)

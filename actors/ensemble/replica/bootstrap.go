@@ -25,9 +25,9 @@ import (
 // A self-managed server that is not a member yet discovers the other servers, and either bootstraps an ensemble with
 // them or joins theirs. This file does the I/O; package bootstrap decides.
 
-// ErrJoined ends the replica once the server has persisted its new id and membership. The server must restart with
+// ErrRestartAsMember ends the replica once the server has persisted its new id and membership. The server must restart with
 // them.
-var ErrJoined = errors.New("this server has joined an ensemble")
+var ErrRestartAsMember = errors.New("this server has joined an ensemble")
 
 // bootstrapRun is the state of a server while it bootstraps or joins an ensemble.
 type bootstrapRun struct {
@@ -42,7 +42,7 @@ type bootstrapRun struct {
 	began        time.Time
 }
 
-// runBootstrap runs discovery rounds until this server is a member, and then returns ErrJoined.
+// runBootstrap runs discovery rounds until this server is a member, and then returns ErrRestartAsMember.
 func (r *Replica) runBootstrap(ctx context.Context) error {
 	cfg := r.o.Config
 	stored, err := metadata.MembershipOf(cfg.DataDir, r.o.Persistence.Files)
@@ -63,11 +63,11 @@ func (r *Replica) runBootstrap(ctx context.Context) error {
 	}
 	g.bootstrapper = g.disk.Bootstrapper(info, cfg.TrustEmpty)
 	g.publish()
-	r.o.Network.OnNodeInfo(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
+	r.o.Network.SetDiscoveryHandler(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
 		g.callers.note(q)
 		return *g.info.Load()
 	})
-	g.listenUntil = time.Now().Add(node.ListenTime(node.ProbeInterval(cfg.TickTime)))
+	g.listenUntil = time.Now().Add(node.StartupProbeWait(node.ProbeInterval(cfg.TickTime)))
 	for {
 		pause, err := g.round(ctx)
 		if err != nil {
@@ -93,16 +93,16 @@ func (g *bootstrapRun) publish() {
 // round probes all known addresses once and performs the bootstrapper's next step. It returns the pause before the next
 // round.
 func (g *bootstrapRun) round(ctx context.Context) (pause time.Duration, err error) {
-	r := bootstrap.DiscoveryRound{AwaitingProbes: time.Now().Before(g.listenUntil)}
+	r := bootstrap.DiscoveryRound{InStartupGrace: time.Now().Before(g.listenUntil)}
 	addresses, err := g.seeds(ctx)
 	if err != nil {
 		r.DiscoveryError = err.Error()
 	}
-	if r.Answers, r.ServerLine, err = g.survey(ctx, addresses, g.callers.addTo(slices.Clone(addresses))); err != nil {
+	if r.Answers, r.ServerLine, err = g.probeSeeds(ctx, addresses, g.callers.addTo(slices.Clone(addresses))); err != nil {
 		return 0, err
 	}
 	h := &roundHost{bootstrapRun: g, ctx: ctx}
-	bootstrap.Perform(g.bootstrapper, &g.disk, h, g.bootstrapper.Step(r))
+	bootstrap.PerformStep(g.bootstrapper, &g.disk, h, g.bootstrapper.Step(r))
 	return h.pause, h.err
 }
 
@@ -122,17 +122,17 @@ func (h *roundHost) Join(leader string, info peermsg.NodeInfo) {
 	h.info.Store(&info) // publish the request, because the leader calls back to verify it
 	var step bootstrap.Step
 	if answer, err := h.exchange(h.ctx, leader, info); err != nil {
-		step = h.bootstrapper.JoinAnswered(leader, nil, err.Error())
+		step = h.bootstrapper.OnJoinResponse(leader, nil, err.Error())
 	} else {
-		step = h.bootstrapper.JoinAnswered(leader, &answer, "")
+		step = h.bootstrapper.OnJoinResponse(leader, &answer, "")
 	}
-	bootstrap.Perform(h.bootstrapper, &h.disk, h, step)
+	bootstrap.PerformStep(h.bootstrapper, &h.disk, h, step)
 }
 
 // Restart implements bootstrap.Host.
 func (h *roundHost) Restart(b bootstrap.BecomeMember) {
 	h.o.Log.Info().Str("code", "member_id_assigned").Int64("number", int64(b.ID)).Strs("servers", strings.Split(strings.TrimSpace(b.Membership), "\n")).Msg("this server has received its id and the membership")
-	h.err = cmp.Or(h.err, ErrJoined)
+	h.err = cmp.Or(h.err, ErrRestartAsMember)
 }
 
 // ReportWait implements bootstrap.Host.
@@ -176,10 +176,10 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 		return reason.OwnAddressUnknown.New()
 	case bootstrap.PeersUnreachable:
 		return reason.BootstrapWaiting.New(w.Count, who, w.Detail)
-	case bootstrap.WrongServerCount:
-		return reason.WrongServerCount.New(size, fmt.Sprint("discovery finds ", w.Count))
-	case bootstrap.SizeMismatch:
-		return reason.WrongServerCount.New(size, fmt.Sprintf("%s has ensemble.size=%d", who, w.Count))
+	case bootstrap.UnexpectedServerCount:
+		return reason.EnsembleSizeMismatch.New(size, fmt.Sprint("discovery finds ", w.Count))
+	case bootstrap.EnsembleSizeMismatch:
+		return reason.EnsembleSizeMismatch.New(size, fmt.Sprintf("%s has ensemble.size=%d", who, w.Count))
 	case bootstrap.AwaitingAgreement:
 		return reason.Bootstrapping.New()
 	case bootstrap.AwaitingProbes:

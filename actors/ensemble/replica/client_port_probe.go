@@ -21,11 +21,11 @@ import (
 // client port. The four-letter word srvr shows whether it has data. If srvr is not whitelisted, a client handshake
 // shows it.
 
-// askTime is the timeout of each step of a client port probe.
-const askTime = time.Second
+// clientProbeStepTimeout is the timeout of each step of a client port probe.
+const clientProbeStepTimeout = time.Second
 
 // PeerHasData implements peer.Ensemble.
-func (e *ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, alone bool) {
+func (e *ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
 	a, hasData := e.ask(ctx, id)
 	return hasData, hasData && !a.member
 }
@@ -33,7 +33,7 @@ func (e *ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, 
 // RunsStandalone implements peer.Ensemble.
 func (e *ensemble) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
 	a, _ := e.ask(ctx, id)
-	return a.alone
+	return a.standalone
 }
 
 // ask probes a server's client ports, and stops at the first that shows data.
@@ -75,7 +75,7 @@ type clientProbe struct {
 	own          []int // this server's client ports
 	certificates []tls.Certificate
 	member       bool // the last server probed is an ensemble member
-	alone        bool // the last server probed runs standalone
+	standalone   bool // the last server probed runs standalone
 }
 
 // ask reports whether a server with data answers at a client port. It tries plaintext, then TLS.
@@ -83,26 +83,26 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 	address := net.JoinHostPort(host, strconv.Itoa(port))
 	// Skip certificate verification: the probe sends no secret, and only its result depends on the server's identity.
 	secured := &tls.Config{InsecureSkipVerify: true, Certificates: a.certificates}
-	for _, terms := range []*tls.Config{nil, secured} {
-		dial := func(ctx context.Context, _ string) (net.Conn, error) { return a.dial(ctx, address, terms) }
+	for _, tlsConfig := range []*tls.Config{nil, secured} {
+		dial := func(ctx context.Context, _ string) (net.Conn, error) { return a.dial(ctx, address, tlsConfig) }
 		answer, err := srvr(ctx, dial)
 		switch {
 		case err != nil || answer == "" || answer[0] < ' ':
 			continue // not a text response: the port may accept only TLS
 		case strings.Contains(answer, "whitelist"):
-			return greets(ctx, address, dial)
+			return acceptsNonzeroZxid(ctx, address, dial)
 		}
-		a.alone = strings.Contains(answer, "\nMode: standalone\n")
-		a.member = strings.Contains(answer, "\nMode: ") && !a.alone
-		return tellsData(answer)
+		a.standalone = strings.Contains(answer, "\nMode: standalone\n")
+		a.member = strings.Contains(answer, "\nMode: ") && !a.standalone
+		return srvrShowsData(answer)
 	}
 	return false
 }
 
 // dial connects to a client port, with TLS if a TLS configuration is given. It fails if the address turns out to be
 // this server's own client port.
-func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Config) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+func (a *clientProbe) dial(ctx context.Context, address string, tlsConfig *tls.Config) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, clientProbeStepTimeout)
 	defer cancel()
 	c, err := a.names.Dial(ctx, address)
 	if err != nil {
@@ -113,8 +113,8 @@ func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Confi
 		_ = c.Close() // the error is irrelevant, because nothing was sent
 		return nil, net.ErrClosed
 	}
-	if terms != nil {
-		return tls.Client(c, terms), nil
+	if tlsConfig != nil {
+		return tls.Client(c, tlsConfig), nil
 	}
 	return c, nil
 }
@@ -128,7 +128,7 @@ func srvr(ctx context.Context, dial dialer) (string, error) {
 		return "", err
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(askTime)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(clientProbeStepTimeout)); err != nil {
 		return "", err
 	}
 	if _, err := io.WriteString(c, "srvr"); err != nil {
@@ -143,25 +143,25 @@ var (
 	nodesLine = regexp.MustCompile(`(?m)^Node count: (\d+)`)
 )
 
-// newNodes is the node count that an empty Apache ZooKeeper reports.
-const newNodes = 5
+// emptyZnodeCount is the node count that an empty Apache ZooKeeper reports.
+const emptyZnodeCount = 5
 
-// tellsData reports whether an answer to srvr shows that the server has data. A server without a leader reports no
+// srvrShowsData reports whether an answer to srvr shows that the server has data. A server without a leader reports no
 // counts.
-func tellsData(answer string) bool {
+func srvrShowsData(answer string) bool {
 	zxid, nodes := zxidLine.FindStringSubmatch(answer), nodesLine.FindStringSubmatch(answer)
 	if zxid == nil || nodes == nil {
 		return false
 	}
 	z, err := strconv.ParseUint(zxid[1], 16, 64)
 	n, wrong := strconv.Atoi(nodes[1])
-	return err == nil && wrong == nil && (uint32(z) != 0 || n > newNodes)
+	return err == nil && wrong == nil && (uint32(z) != 0 || n > emptyZnodeCount)
 }
 
-// greets reports whether a server has data, by connecting as a client with lastZxidSeen 1. An empty server refuses such
+// acceptsNonzeroZxid reports whether a server has data, by connecting as a client with lastZxidSeen 1. An empty server refuses such
 // a client, so the probe creates no session on it.
-func greets(ctx context.Context, address string, dial dialer) bool {
-	c, err := client.Dial(ctx, client.Options{Servers: []string{address}, Dial: dial, LastZxidSeen: 1, SessionTimeout: 4 * askTime, ConnectTimeout: askTime})
+func acceptsNonzeroZxid(ctx context.Context, address string, dial dialer) bool {
+	c, err := client.Dial(ctx, client.Options{Servers: []string{address}, Dial: dial, LastZxidSeen: 1, SessionTimeout: 4 * clientProbeStepTimeout, ConnectTimeout: clientProbeStepTimeout})
 	if err != nil {
 		return false
 	}

@@ -50,7 +50,7 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {
-	ends, err := e.m.log.EpochEnds(0)
+	ends, err := e.m.log.LastZxidPerEpoch(0)
 	return err != nil || node.MayIncludeStandaloneLog(e.m.log.TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }
 

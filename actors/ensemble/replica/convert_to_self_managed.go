@@ -28,9 +28,9 @@ func (e *ensemble) storeStatic(list serverlist.Membership) {
 	}
 }
 
-// converting returns a reason to block the autopilot while some members still use server.N lines instead of
+// conversionBlocker returns a reason to block the autopilot while some members still use server.N lines instead of
 // ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
-func (e *ensemble) converting() string {
+func (e *ensemble) conversionBlocker() string {
 	for _, s := range e.list.Load().Servers {
 		if h := e.r.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
 			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)

@@ -14,10 +14,10 @@ import (
 	"troupe/wire"
 )
 
-// storeList writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
+// storeMembership writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
 // dynamicConfigFile. Apache ZooKeeper instead rewrites zoo.cfg to point to the versioned file. Either way, scripts that
 // follow dynamicConfigFile find the current membership, but here zoo.cfg stays untouched. Failures are only logged.
-func (e *ensemble) storeList(list serverlist.Membership, version wire.Zxid) {
+func (e *ensemble) storeMembership(list serverlist.Membership, version wire.Zxid) {
 	cfg := e.r.o.Config
 	if cfg.VersionedList == "" || version == 0 {
 		return

@@ -43,7 +43,7 @@ type ensemble struct {
 // newEnsemble returns the ensemble, with the membership from the tree if it has one.
 func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 	e := &ensemble{r: r, m: m}
-	r.o.Config.LiveSharedSettings() // warm the cache, so that no handshake waits for the slow first call
+	r.o.Config.CurrentSharedSettings() // warm the cache, so that no handshake waits for the slow first call
 	e.origin.Store(uint64(m.origin))
 	list, version := m.tree.Membership()
 	servers, err := r.o.Config.List(), error(nil)
@@ -56,14 +56,14 @@ func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 	for _, d := range compareLists(r.o.Config, servers) {
 		r.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
 	}
-	logged, err := m.loggedLists()
+	logged, err := m.loggedMemberships()
 	if err != nil {
 		return nil, err
 	}
 	// The configuration files may already list a new membership whose commit the log has not recorded yet. In that case
 	// use the previous membership, like the servers that have not seen the change.
 	isFile := func(l serverlist.Membership) bool {
-		return l.Quorum().QuorumRuleText() == servers.Quorum().QuorumRuleText()
+		return l.QuorumConfig().QuorumRuleText() == servers.QuorumConfig().QuorumRuleText()
 	}
 	if list == "" && slices.IndexFunc(logged, isFile) > 0 {
 		servers = logged[0]
@@ -82,29 +82,29 @@ func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 	if e.restored, err = r.readRestored(); err != nil {
 		return nil, err
 	}
-	e.reachOthers(logged)
+	e.addUncommittedAddresses(logged)
 	return e, e.loadAbsentVoters()
 }
 
-// reachOthers registers the addresses of servers that appear only in uncommitted reconfigurations, because an election
+// addUncommittedAddresses registers the addresses of servers that appear only in uncommitted reconfigurations, because an election
 // needs a quorum of both the old and the new membership.
-func (e *ensemble) reachOthers(lists []serverlist.Membership) {
+func (e *ensemble) addUncommittedAddresses(lists []serverlist.Membership) {
 	known := e.list.Load().Servers
 	for _, l := range lists {
-		e.reach(slices.DeleteFunc(slices.Clone(l.Servers), func(s serverlist.Server) bool {
+		e.setAddresses(slices.DeleteFunc(slices.Clone(l.Servers), func(s serverlist.Server) bool {
 			return slices.ContainsFunc(known, func(k serverlist.Server) bool { return k.ID == s.ID })
 		}))
 	}
 }
 
-// loggedLists returns the memberships before and after each change that is logged but not known to be committed.
-func (r *recovered) loggedLists() (all []serverlist.Membership, err error) {
+// loggedMemberships returns the memberships before and after each change that is logged but not known to be committed.
+func (r *recovered) loggedMemberships() (all []serverlist.Membership, err error) {
 	for _, b := range r.tail {
 		for i := range b.Records {
 			if b.Records[i].Op != wire.OpChangeServers {
 				continue
 			}
-			lists, err := schema.DecodeChangeServers(b.Records[i].Body)
+			lists, err := schema.DecodeMembershipChange(b.Records[i].Body)
 			from, badFrom := serverlist.Parse(lists.OldMembership)
 			to, badTo := serverlist.Parse(lists.NewMembership)
 			if err = errors.Join(err, badFrom, badTo); err != nil {
@@ -120,16 +120,16 @@ func (r *recovered) loggedLists() (all []serverlist.Membership, err error) {
 func (e *ensemble) set(list serverlist.Membership, version wire.Zxid) {
 	e.list.Store(&list)
 	e.version.Store(uint64(version))
-	e.reach(list.Servers)
+	e.setAddresses(list.Servers)
 	if version != 0 {
 		e.r.o.Metrics.Ensemble.Membership.Store(&metrics.Membership{Servers: list.String(), Version: version})
 	}
 }
 
-// reach sets the addresses of servers.
-func (e *ensemble) reach(servers []serverlist.Server) {
+// setAddresses sets the addresses of servers.
+func (e *ensemble) setAddresses(servers []serverlist.Server) {
 	for _, s := range servers {
-		e.r.o.Network.SetServer(s.ID, s.QuorumAddress())
+		e.r.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
 	}
 }
 
@@ -146,14 +146,14 @@ func (e *ensemble) ApplyMembership(list string, version wire.Zxid) {
 	}
 	e.set(servers, version)
 	e.r.busy.Go(func() {
-		e.storeList(servers, version)
+		e.storeMembership(servers, version)
 		e.storeMemberState(servers, version, false, 0)
 	})
 }
 
 // SetNonMemberAddress implements peer.Ensemble.
 func (e *ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
-	e.r.o.Network.SetServer(id, address)
+	e.r.o.Network.SetPeerAddress(id, address)
 }
 
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
@@ -178,11 +178,11 @@ func (e *ensemble) LinkOptions(id wire.ServerID) link.Options {
 	return link.Options{Network: e.r.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.r.o.Log,
 		Hello: func() peermsg.Hello {
 			h := e.identity()
-			h.ProcessID, h.Address, h.Imported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.hasOnlyImportedData(), !cfg.Gather.Enabled()
-			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
+			h.ProcessID, h.Address, h.DataImported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.hasOnlyImportedData(), !cfg.Gather.Enabled()
+			h.SharedSettings = append(slices.Clip(cfg.CurrentSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
 			h.RecordVersions, h.ClusterVersions = peermsg.VersionRange{Low: 1, High: 1}, peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.
-			h.MaxMessageBytes = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer)
+			h.MaxMessageBytes = link.DefaultMaxMessageBytes + uint64(cfg.JuteMaxBuffer)
 			return h
 		},
 		CheckHello: e.check}
@@ -190,14 +190,14 @@ func (e *ensemble) LinkOptions(id wire.ServerID) link.Options {
 
 // identity returns the part of this server's Hello that describes its data and its membership.
 func (e *ensemble) identity() peermsg.Hello {
-	return peermsg.Hello{Server: e.r.o.Config.MyID, ClusterID: e.id(), Members: e.members(), ConfigVersion: e.version.Load(), Groups: e.groups(),
+	return peermsg.Hello{Server: e.r.o.Config.MyID, ClusterID: e.id(), Members: e.members(), ConfigVersion: e.version.Load(), QuorumGroups: e.groups(),
 		StoredData: e.dataSummary(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
 }
 
 // check validates a peer's handshake. It refuses a peer whose data, cluster id or quorum configuration is incompatible
 // with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
-	own := handshake.LocalState{Hello: e.identity(), RetiredClusters: e.restored.replaced, MayInclude: e.includes}
+	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.includes}
 	own.Hello.StoredData.ClusterID = e.m.log.ClusterID()
 	verdict, err := handshake.CheckData(own, h)
 	switch verdict {
@@ -217,9 +217,9 @@ func (e *ensemble) check(h peermsg.Hello) error {
 // compareSettings records another server's admin URL and release, and logs how its settings differ from this server's
 // whenever the differences change.
 func (e *ensemble) compareSettings(h peermsg.Hello) {
-	e.r.o.Metrics.Ensemble.AdminURLs.Store(h.Server, config.AdminURLOf(h.Settings))
-	e.r.o.Metrics.Ensemble.PeerReleases.Store(h.Server, health.Release{Version: config.ReleaseOf(h.Settings), MaxClusterVersion: h.ClusterVersions.High, HoldsClusterVersion: config.HoldsClusterVersion(h.Settings)})
-	differences := config.DiffSharedSettings(e.r.o.Config.LiveSharedSettings(), h.Settings)
+	e.r.o.Metrics.Ensemble.AdminURLs.Store(h.Server, config.PeerAdminURL(h.SharedSettings))
+	e.r.o.Metrics.Ensemble.PeerReleases.Store(h.Server, health.Release{Version: config.PeerRelease(h.SharedSettings), MaxClusterVersion: h.ClusterVersions.High, PinsClusterVersion: config.PeerHoldsClusterVersion(h.SharedSettings)})
+	differences := config.DiffSharedSettings(e.r.o.Config.CurrentSharedSettings(), h.SharedSettings)
 	text := strings.Join(differences, "\n")
 	if was, _ := e.loggedDifferences.Swap(h.Server, text); text != "" && was != text {
 		e.r.o.Log.Warn().Str("code", "settings_mismatch").Int64("peer", int64(h.Server)).Strs("differences", differences).
@@ -234,15 +234,15 @@ func (e *ensemble) id() string {
 	f := node.LocalState{LastZxid: end(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
 	// Imported data may also have arrived in a snapshot from another server.
-	if f.Imported, _ = log.Imported(); !f.Imported {
+	if f.Imported, _ = log.ImportStatus(); !f.Imported {
 		f.Imported = strings.HasPrefix(f.ClusterID(), importedID+"-") && uint64(f.LastZxid) == e.origin.Load()
 	}
 	return f.ClusterID()
 }
 
-// unlistedCheck returns the handshake check for a non-member that asks for a link. An accepted non-member can catch up
+// nonMemberCheck returns the handshake check for a non-member that asks for a link. An accepted non-member can catch up
 // before it is added, or learn of a reconfiguration that it has missed.
-func (e *ensemble) unlistedCheck(root *actor.RootContext, to *actor.PID) func(peermsg.Hello) error {
+func (e *ensemble) nonMemberCheck(root *actor.RootContext, to *actor.PID) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
 		if !e.r.o.Config.Reconfig {
 			return errors.New("servers cannot be added while the ensemble runs: set reconfigEnabled=true, or add it to the files of all servers")

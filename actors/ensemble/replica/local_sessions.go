@@ -5,8 +5,8 @@ import (
 	"troupe/wire"
 )
 
-// local returns a new table for this server's local sessions, or nil if local sessions are disabled.
-func (r *Replica) local(self wire.ServerID) *clients.LocalSessions {
+// newLocalSessions returns a new table for this server's local sessions, or nil if local sessions are disabled.
+func (r *Replica) newLocalSessions(self wire.ServerID) *clients.LocalSessions {
 	cfg, m := r.o.Config, r.o.Metrics
 	if !cfg.UsesLocalSessions() {
 		return nil

@@ -22,10 +22,10 @@ import (
 const (
 	minLocatePause = 250 * time.Millisecond
 	maxLocatePause = 4 * time.Second
-	// locateAtLeast is the maximum interval between address discovery rounds. Rounds run even while all links are up,
+	// maxLocateInterval is the maximum interval between address discovery rounds. Rounds run even while all links are up,
 	// because this server's DNS name may change.
-	locateAtLeast = time.Minute
-	maxProbes     = 256 // maximum number of addresses probed per round, besides the seeds
+	maxLocateInterval = time.Minute
+	maxProbes         = 256 // maximum number of addresses probed per round, besides the seeds
 )
 
 // locator is the state of the background search for members' addresses.
@@ -39,16 +39,16 @@ type locator struct {
 }
 
 type hint struct {
-	address string
-	process uint64
-	proven  bool // the member that announced the address had authenticated
+	address       string
+	process       uint64
+	authenticated bool // the member that announced the address had authenticated
 }
 
 func (e *ensemble) startLocating() {
 	ctx, stop := context.WithCancel(context.Background())
 	e.locator.stop, e.locator.wake, e.locator.hints = stop, make(chan struct{}, 1), make(map[wire.ServerID]hint)
 	if own := e.r.o.Config.Gather.Own; own != "" {
-		e.r.o.Network.Advertise(own)
+		e.r.o.Network.SetAdvertisedAddress(own)
 	}
 	e.r.busy.Go(func() { e.locate(ctx) })
 }
@@ -71,8 +71,8 @@ func (e *ensemble) locate(ctx context.Context) {
 			woken, pause = true, minLocatePause
 		default:
 		}
-		limit := locateAtLeast
-		if e.unsettled() {
+		limit := maxLocateInterval
+		if e.needsAddressDiscovery() {
 			limit = pause
 		} else {
 			pause = minLocatePause
@@ -89,12 +89,12 @@ func (e *ensemble) locate(ctx context.Context) {
 	}
 }
 
-// unsettled reports whether a member is disconnected, or is not at its address in the membership.
-func (e *ensemble) unsettled() bool {
+// needsAddressDiscovery reports whether a member is disconnected, or is not at its address in the membership.
+func (e *ensemble) needsAddressDiscovery() bool {
 	peers, listed := e.peers()
 	own := e.ownAddress(listed)
 	g := e.r.o.Config.Gather
-	awaitsName := g.UsesSRV() && g.Own == "" && !discovery.IsName(own)
+	awaitsName := g.UsesSRV() && g.Own == "" && !discovery.HasHostName(own)
 	return own != listed || awaitsName || slices.ContainsFunc(peers, func(p discovery.Peer) bool {
 		return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress
 	})
@@ -122,7 +122,7 @@ func (e *ensemble) peers() (peers []discovery.Peer, listed string) {
 }
 
 func (e *ensemble) ownAddress(listed string) string {
-	return membership.QuorumAddress(cmp.Or(e.r.o.Network.Advertised(), listed))
+	return membership.QuorumAddress(cmp.Or(e.r.o.Network.AdvertisedAddress(), listed))
 }
 
 // addressOf returns the address at which a member is now, as far as this server knows.
@@ -143,7 +143,7 @@ func (e *ensemble) addAddresses(c *peermsg.NodeInfo) {
 	c.ServerLine, _ = e.r.o.Config.ServerLine(e.ownAddress(listed))
 	for _, p := range peers {
 		if p.DialedAddress != p.ConfiguredAddress {
-			c.MovedPeers = append(c.MovedPeers, p.DialedAddress)
+			c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, p.DialedAddress)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 	}
 	peers, listed := e.peers()
 	addresses := withAddresses(slices.Clone(seeds), len(seeds), append(e.knownAddresses(peers), listed, e.ownAddress(listed)))
-	probes, self := r.probeAll(ctx, addresses, info), r.self()
+	probes, self := r.probeAll(ctx, addresses, info), r.addressSelector()
 	addresses = withAddresses(addresses, len(seeds), append(discovery.AddressesToProbe(info, probes), self.ObservedAddress(probes)))
 	probes = append(probes, r.probeAll(ctx, addresses[len(probes):], info)...)
 	if ctx.Err() != nil {
@@ -186,8 +186,8 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 	peers, listed = e.peers() // links may have gone up or down during the probes
 	var moves []membership.AddressChange
 	for _, l := range discovery.Locate(info, peers, probes) {
-		if l.Move != nil {
-			moves = append(moves, *l.Move)
+		if l.AddressChange != nil {
+			moves = append(moves, *l.AddressChange)
 		}
 		if slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID && p.DialedAddress != l.Address }) {
 			r.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).Msg("found a member at another address")
@@ -198,9 +198,9 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 	if own != e.ownAddress(listed) {
 		r.o.Log.Info().Str("code", "own_address_changed").Str("address", own).Str("listed", listed).Msg("this server's address has changed")
 	}
-	r.o.Network.Advertise(own)
+	r.o.Network.SetAdvertisedAddress(own)
 	if !self.IsOwnAddress(own, probes) {
-		r.claimPort(ctx, seeds)
+		r.bindSeedPort(ctx, seeds)
 	} else if line, err := r.o.Config.ServerLine(own); err == nil && own != listed && len(r.o.Config.Self().More) == 0 {
 		moves = append(moves, membership.AddressChange{ID: info.ID, OldAddress: listed, ServerLine: line})
 		e.rejoinLegacyLeader(ctx, probes)
@@ -221,7 +221,7 @@ func (e *ensemble) knownAddresses(peers []discovery.Peer) (all []string) {
 	for id, h := range e.locator.hints {
 		if !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ID == id }) {
 			delete(e.locator.hints, id)
-		} else if h.proven {
+		} else if h.authenticated {
 			all = append(all, h.address)
 		}
 	}

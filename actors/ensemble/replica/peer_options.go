@@ -25,8 +25,8 @@ import (
 const (
 	// windowBytes limits the unacknowledged bytes in flight to a learner.
 	windowBytes = 4 << 20
-	// keepBytes is the size of the in-memory cache of recent records, from which slightly lagging learners catch up.
-	keepBytes = 16 << 20
+	// cacheBytes is the size of the in-memory cache of recent records, from which slightly lagging learners catch up.
+	cacheBytes = 16 << 20
 	// quorumTimeout is how long an elected server waits for a quorum to join.
 	quorumTimeout = time.Second
 )
@@ -38,13 +38,13 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	var others peer.Ensemble
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
-		saved, _ := m.state.Applied()
+		saved, _ := m.state.ZxidAndDigest()
 		r.o.Metrics.Checkpoint.RecordWritten(saved, time.Now())
 	}
 	servers := quorum.Config{}
 	_, version := m.tree.Membership()
 	if r.servers != nil {
-		others, servers = r.servers, r.servers.list.Load().Quorum()
+		others, servers = r.servers, r.servers.list.Load().QuorumConfig()
 	} else {
 		self = max(self, 1) // the id is part of session ids, and a standalone Apache ZooKeeper uses 1 too
 		servers.Voters = []wire.ServerID{self}
@@ -56,7 +56,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	}
 	keep := r.autopilotOptions()
 	return peer.Options{Self: self, Ensemble: others, Log: log,
-		CarryOver: zab.CarryOver{Tail: m.tail, AppliedZxid: m.tree.AppliedZxid(), ClusterVersion: m.tree.ClusterVersion(), Config: servers}, TrustEmpty: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
+		RecoveredLog: zab.RetainedState{UnappliedBatches: m.tail, AppliedZxid: m.tree.AppliedZxid(), ClusterVersion: m.tree.ClusterVersion(), Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
 		OnElected: r.o.Metrics.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
 		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
@@ -70,10 +70,10 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 				counters.PendingSyncs.Store(int64(c.PendingSyncs))
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.log.ClusterID() != "", HoldClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.takenOver),
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.log.ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.takenOver),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
-				WindowBytes: windowBytes, CacheBytes: keepBytes, RolloverCounter: r.o.LastCounter}},
-		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskUsers: r.busy,
+				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
+		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }
 
@@ -93,18 +93,18 @@ func newID(takenOver bool) string {
 
 // importedID is the placeholder cluster id of a server that has imported data, from Apache ZooKeeper or a backup, and has
 // not served it yet. It is also the prefix of the id of every ensemble that started from such data.
-const importedID = node.ImportedID
+const importedID = node.ImportedClusterID
 
 // exporter returns the function by which the leader opens a snapshot for a learner. It exports the last checkpoint, and
 // pins the log after it.
-func exporter(m *recovered, sent *atomic.Int64) leader.Exporter {
+func exporter(m *recovered, sent *atomic.Int64) leader.SnapshotExporter {
 	return func() (leader.SnapshotExport, func(), error) {
 		sent.Add(1)
 		e, err := m.state.Export()
 		if err != nil {
 			return nil, nil, err
 		}
-		return e, m.log.Pin(e.Zxid()), nil
+		return e, m.log.PinAgainstTrim(e.Zxid()), nil
 	}
 }
 
@@ -152,7 +152,7 @@ func flags(cfg *config.Config) (f schema.RecordFlags) {
 		f |= schema.FlagX509
 	}
 	if cfg.Secure.Login.NoDigest {
-		f |= schema.FlagNoDigest
+		f |= schema.FlagNoDigestACL
 	}
 	return f
 }

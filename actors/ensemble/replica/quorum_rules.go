@@ -19,12 +19,12 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	if list, _ := m.tree.Membership(); list != "" {
 		return nil
 	}
-	m.counted = cfg.List().Quorum()
+	m.staticQuorum = cfg.List().QuorumConfig()
 	if m.rules, err = metadata.QuorumRules(cfg.DataDir, r.o.Persistence.Files); err != nil || cfg.TrustEmpty {
 		return err
 	}
 	stored := len(m.rules)
-	if m.counted, m.rules, err = m.counted.CountBy(m.rules); err != nil {
+	if m.staticQuorum, m.rules, err = m.staticQuorum.WithPersistedRules(m.rules); err != nil {
 		return fmt.Errorf("%w: the former voters, groups and weights: %w", errDamaged, err)
 	}
 	if len(m.rules) > stored {
@@ -32,21 +32,21 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 			return err
 		}
 	}
-	if m.counted.Former != nil {
-		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.counted)).Strs("before", oneLines(m.counted.Former)).
+	if m.staticQuorum.Former != nil {
+		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.staticQuorum)).Strs("before", oneLines(m.staticQuorum.Former)).
 			Msg("the voters, groups or weights in the configuration file have changed: until this server serves clients again, it also needs a quorum of the previous configuration")
 	}
 	return nil
 }
 
-// forgetFormer deletes the former quorum rules from disk once this server serves. If that fails, they apply again after
+// deleteFormerRules deletes the former quorum rules from disk once this server serves. If that fails, they apply again after
 // the next restart.
-func (r *Replica) forgetFormer() {
-	if r.servers == nil || r.servers.m.counted.Voters == nil {
+func (r *Replica) deleteFormerRules() {
+	if r.servers == nil || r.servers.m.staticQuorum.Voters == nil {
 		return
 	}
 	m, o := r.servers.m, r.o
-	rules := []string{m.counted.QuorumRuleText()}
+	rules := []string{m.staticQuorum.QuorumRuleText()}
 	if slices.Equal(m.rules, rules) {
 		return
 	}
@@ -60,7 +60,7 @@ func (r *Replica) forgetFormer() {
 
 // groups returns the active membership's hierarchical quorum groups and weights, as text.
 func (e *ensemble) groups() string {
-	c := e.list.Load().Quorum()
+	c := e.list.Load().QuorumConfig()
 	return c.Groups.String(c.Voters)
 }
 

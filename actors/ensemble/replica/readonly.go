@@ -18,8 +18,8 @@ type (
 // minReadOnlyDelay is the shortest time without a leader after which a server serves reads.
 const minReadOnlyDelay = 2 * time.Second
 
-// reads returns the settings of read-only mode.
-func (r *Replica) reads() peer.ReadOnlyOptions {
+// readOnlyOptions returns the settings of read-only mode.
+func (r *Replica) readOnlyOptions() peer.ReadOnlyOptions {
 	if !r.o.Config.ReadOnlyMode {
 		return peer.ReadOnlyOptions{}
 	}

@@ -28,19 +28,19 @@ type disk struct {
 // recovered is a replica rebuilt from disk.
 type recovered struct {
 	disk
-	tree       *znode.Tree
-	checkpoint wire.Zxid              // the last record in the checkpoint
-	replayed   int                    // number of records replayed after the checkpoint
-	took       time.Duration          // time for the whole recovery
-	tookLog    time.Duration          // time for replaying the log
-	since      int64                  // earliest time from which never-used containers age, in Unix ms
-	tail       []*zab.Batch           // records at the end of the log that are not known to be committed
-	copiedUpTo wire.Zxid              // set if the files are an incomplete copy of a running server's data
-	takenOver  bool                   // the data began as an import from Apache ZooKeeper or a backup
-	origin     wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
-	standalone peermsg.LogFingerprint // identifies the log if only a standalone server has written it
-	counted    quorum.Config          // the quorum rule under a static membership, including former voters
-	rules      []string               // the quorum rules that this server has used and persisted
+	tree         *znode.Tree
+	checkpoint   wire.Zxid              // the last record in the checkpoint
+	replayed     int                    // number of records replayed after the checkpoint
+	took         time.Duration          // time for the whole recovery
+	tookLog      time.Duration          // time for replaying the log
+	since        int64                  // earliest time from which never-used containers age, in Unix ms
+	tail         []*zab.Batch           // records at the end of the log that are not known to be committed
+	copiedUpTo   wire.Zxid              // set if the files are an incomplete copy of a running server's data
+	takenOver    bool                   // the data began as an import from Apache ZooKeeper or a backup
+	origin       wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
+	standalone   peermsg.LogFingerprint // identifies the log if only a standalone server has written it
+	staticQuorum quorum.Config          // the quorum rule under a static membership, including former voters
+	rules        []string               // the quorum rules that this server has used and persisted
 }
 
 // errDamaged says that the data on disk is damaged or contradicts itself.
@@ -54,14 +54,14 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 	if err != nil {
 		return nil, err
 	}
-	r := &recovered{disk: disk{txlog, state}, copiedUpTo: found.CopiedUpTo}
-	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	r := &recovered{disk: disk{txlog, state}, copiedUpTo: found.OriginalLastZxid}
+	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, errors.Join(err, r.close())
 	}
-	taken, _ := txlog.Imported()
+	taken, _ := txlog.ImportStatus()
 	r.takenOver, r.origin = taken || info.ImportedZxid != 0, info.ImportedZxid
-	if r.since, err = txlog.ContainerAgeBase(inject.Wall().UnixMilli()); err != nil {
+	if r.since, err = txlog.ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
 	if r.replayed, err = r.loadAndReplay(); err != nil {
@@ -69,7 +69,7 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 	}
 	r.takenOver = r.takenOver || imported(r.tree)
 	if r.origin == 0 {
-		r.origin = copiedAt(r.tree)
+		r.origin = importedZxid(r.tree)
 	}
 	r.takenOver = r.takenOver || r.origin != 0
 	r.took = time.Since(started)
@@ -88,7 +88,7 @@ func (d *disk) close() error { return errors.Join(d.log.Close(), d.state.Close()
 
 // loadAndReplay loads the checkpoint and replays the log.
 func (r *recovered) loadAndReplay() (replayed int, err error) {
-	zxid, _ := r.state.Applied()
+	zxid, _ := r.state.ZxidAndDigest()
 	if err := r.log.CheckSnapshotZxid(zxid); err != nil {
 		return 0, err
 	}
@@ -104,7 +104,7 @@ func (r *recovered) loadAndReplay() (replayed int, err error) {
 func (r *recovered) replay() (n int, err error) {
 	var events []znode.Event
 	committed := r.log.CommittedZxid()
-	err = pipeline(r.read, func(e *replaying) error {
+	err = pipeline(r.read, func(e *decodedEntry) error {
 		if e.Zxid > committed {
 			r.tail = append(r.tail, &zab.Batch{Records: []schema.Record{*e.record}, Entries: []schema.Entry{e.Entry}})
 			return nil
@@ -117,14 +117,14 @@ func (r *recovered) replay() (n int, err error) {
 	return n, err
 }
 
-// replaying is a log entry with its decoded record, ready to be replayed during recovery.
-type replaying struct {
+// decodedEntry is a log entry with its decoded record, ready to be replayed during recovery.
+type decodedEntry struct {
 	schema.Entry
 	record *schema.Record
 }
 
 // read reads and decodes the records after the checkpoint.
-func (r *recovered) read(hand func(replaying, int) error) error {
+func (r *recovered) read(hand func(decodedEntry, int) error) error {
 	committed := r.log.CommittedZxid()
 	return r.log.Scan(r.checkpoint+1, func(e schema.Entry) error {
 		rec, err := DecodeRecord(e)
@@ -134,6 +134,6 @@ func (r *recovered) read(hand func(replaying, int) error) error {
 		if len(e.Data) < batchBytes || e.Zxid > committed { // leave large committed requests encoded: a decoded multi is several times larger
 			rec.Request, rec.DecodeErr = wire.DecodeRequest(rec.Op, rec.Body)
 		}
-		return hand(replaying{e, rec}, len(e.Data))
+		return hand(decodedEntry{e, rec}, len(e.Data))
 	})
 }

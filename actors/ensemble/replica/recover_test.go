@@ -43,7 +43,7 @@ func (d *disks) recover() (*recovered, error) {
 // directories returns the directories in use.
 func (d *disks) directories() persistence.Directories {
 	d.Helper()
-	dirs, err := persistence.Locate(d.cfg.DataDir, d.cfg.DataLogDir, d.o)
+	dirs, err := persistence.LocateActiveDirs(d.cfg.DataDir, d.cfg.DataLogDir, d.o)
 	if err != nil {
 		d.Fatal(err)
 	}

@@ -104,11 +104,11 @@ type (
 	takeoverSplitBrain struct{ old string }
 )
 
-// retainedLog is the size below which the log is not trimmed, even if checkpoints cover its records. Deleting records
+// minRetainedLogBytes is the size below which the log is not trimmed, even if checkpoints cover its records. Deleting records
 // costs as much I/O as writing them, but less when many are deleted at once.
-const retainedLog = 128 << 20
+const minRetainedLogBytes = 128 << 20
 
-// retainingLog is a log that is not trimmed while it is smaller than retainedLog.
+// retainingLog is a log that is not trimmed while it is smaller than minRetainedLogBytes.
 type retainingLog struct {
 	*wal.Log
 	checkpointed atomic.Bool   // there is a checkpoint
@@ -125,7 +125,7 @@ func newRetainingLog(m *recovered) *retainingLog {
 // Trim implements txlog.Disk.
 func (l *retainingLog) Trim(below wire.Zxid) error {
 	l.covered.Store(max(l.covered.Load(), uint64(below-1)))
-	if l.checkpointed.Store(true); l.Size() < retainedLog {
+	if l.checkpointed.Store(true); l.Size() < minRetainedLogBytes {
 		return nil
 	}
 	return l.Log.Trim(below)
@@ -135,13 +135,13 @@ func (l *retainingLog) Trim(below wire.Zxid) error {
 // an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
 func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from <= 1 && l.checkpointed.Load() {
-		return nil, persistence.ErrTrimmed
+		return nil, persistence.ErrLogTrimmed
 	}
 	entries, err := l.Log.Read(from, maxBytes)
 	if errors.Is(err, persistence.ErrDamaged) && uint64(from) <= l.covered.Load() {
 		// The log is corrupt. Report it as trimmed so that the learner gets a snapshot, because the quorum may need
 		// that learner before this server can be repaired.
-		return nil, persistence.ErrTrimmed
+		return nil, persistence.ErrLogTrimmed
 	}
 	return entries, err
 }
@@ -154,13 +154,13 @@ func end(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }
 
 // Options configure a Replica.
 type Options struct {
-	Config      *config.Config
-	Persistence persistence.Options
-	Metrics     *metrics.Registry
-	Log         zerolog.Logger
-	Network     *link.Network // nil for a standalone server
-	ProcessID   uint64        // identifies this OS process; restarts of the replica do not change it
-	LastCounter uint32        // the zxid counter at which the epoch rolls over; 0 selects the default
+	Config          *config.Config
+	Persistence     persistence.Options
+	Metrics         *metrics.Registry
+	Log             zerolog.Logger
+	Network         *link.Network // nil for a standalone server
+	ProcessID       uint64        // identifies this OS process; restarts of the replica do not change it
+	RolloverCounter uint32        // the zxid counter at which the epoch rolls over; 0 selects the default
 }
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
@@ -193,14 +193,14 @@ func (r *Replica) Receive(c actor.Context) {
 	case *recoveryDone:
 		r.onRecoveryDone(c, m)
 	case *apache.TakeoverDone:
-		r.onHandedOver(c, m)
+		r.onCutover(c, m)
 	case *takeoverSplitBrain:
 		r.onTakeoverSplitBrain(c, m)
 	case *peer.Serving:
 		if !r.ending {
-			r.forgetFormer()
+			r.deleteFormerRules()
 			r.updateMemberState(c, m.Role)
-			r.introduce(c, m.Role)
+			r.forwardToRole(c, m.Role)
 			r.notifyParent(c, &Serving{Tree: r.tree, Role: m.Role, Leader: m.Leader})
 		}
 	case *peer.ServingReadOnly:
@@ -249,7 +249,7 @@ func (r *Replica) boot(c actor.Context) {
 	r.cancelStart = cancel
 	go func() {
 		var rec *recovered
-		err := r.setAsideUnused()
+		err := r.quarantineUnusedData()
 		switch {
 		case err != nil:
 		case r.o.Config.NeedsBootstrap():
@@ -259,7 +259,7 @@ func (r *Replica) boot(c actor.Context) {
 		}
 		if err == nil && r.o.Network != nil {
 			if err = errors.Join(r.loadQuorumRules(rec), rec.fingerprint()); err != nil {
-				r.leaveOld()
+				r.closeOldLeaderConn()
 				err = errors.Join(err, rec.close())
 			}
 		}
@@ -284,16 +284,16 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 		err = m.r.checkStandalone(r.o.Config, r.o.Persistence)
 	}
 	if err != nil {
-		r.leaveOld()
+		r.closeOldLeaderConn()
 		r.notifyParent(c, &Fatal{errors.Join(err, m.r.close())})
 		return
 	}
 	r.disk, r.busy, r.failure = &m.r.disk, new(sync.WaitGroup), nil
 	if e := r.servers; e != nil {
-		r.busy.Go(func() { e.storeList(*e.list.Load(), wire.Zxid(e.version.Load())) })
+		r.busy.Go(func() { e.storeMembership(*e.list.Load(), wire.Zxid(e.version.Load())) })
 	}
 	if r.closing {
-		r.leaveOld()
+		r.closeOldLeaderConn()
 		r.end(c)
 		return
 	}
@@ -313,23 +313,23 @@ func (r *Replica) spawn(c actor.Context, m *recovered) {
 		return checkpoint.New(checkpoint.CountFailures(m.state, &r.o.Metrics.Checkpoint.Failed), log, m.checkpoint, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
-		return tree.New(tree.Options{Tree: m.tree, UncheckpointedRecords: m.replayed, Checkpoint: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
-			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, OnApplied: r.observer(m),
-			InitialConfigZnode: listed(cfg.ConfigZnodeData(), m.tree), ContainerAgeBase: m.since, ServingSince: inject.Clock(c).UnixMilli(),
-			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, Zone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine()}})
+		return tree.New(tree.Options{Tree: m.tree, UncheckpointedRecords: m.replayed, CheckpointWriter: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
+			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, OnApplied: r.onAppliedFunc(m),
+			InitialConfigData: listed(cfg.ConfigZnodeData(), m.tree), ContainerAgeBase: m.since, ServingSince: inject.ServerTime(c).UnixMilli(),
+			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine()}})
 	})
 	options := r.peerOptions(m, log)
-	if m.counted.Voters != nil {
-		options.CarryOver.Config = m.counted
+	if m.staticQuorum.Voters != nil {
+		options.RecoveredLog.Config = m.staticQuorum
 	}
-	options.ReadOnlyOptions, options.Node = r.reads(), r.nodeOptions()
-	options.LocalSessions = r.local(options.Self)
+	options.ReadOnlyOptions, options.Node = r.readOnlyOptions(), r.nodeOptions()
+	options.LocalSessions = r.newLocalSessions(options.Self)
 	options.Leader.LocalSessions, options.Follower.LocalSessions = options.LocalSessions != nil, options.LocalSessions != nil
 	r.join(c, options)
 }
 
-// observer returns the function that the tree's actor calls after it has applied records.
-func (r *Replica) observer(m *recovered) func(wire.Zxid, int) {
+// onAppliedFunc returns the function that the tree's actor calls after it has applied records.
+func (r *Replica) onAppliedFunc(m *recovered) func(wire.Zxid, int) {
 	return func(last wire.Zxid, records int) {
 		r.o.Metrics.Znodes.Store(int64(m.tree.Counts().Nodes))
 		r.o.Metrics.ObserveApplied(last, records)
@@ -363,7 +363,7 @@ func (r *Replica) end(c actor.Context) {
 	r.endWatch()
 	r.servers.stopLocating()
 	if r.disk != nil {
-		r.disk.state.CancelWaits()
+		r.disk.state.CancelCompactionWaits()
 	}
 	r.notifyParent(c, &Ended{})
 	for _, pid := range c.Children() {
@@ -415,7 +415,7 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 		r.boot(c)
 	case errors.Is(r.failure, persistence.ErrDamaged): // a restart would find the same corruption
 		r.notifyParent(c, &Fatal{r.failure})
-	case r.tooMany():
+	case r.inCrashLoop():
 		r.notifyParent(c, &Fatal{fmt.Errorf("the replica failed %d times within %v, last: %w", len(r.starts), incarnationWindow, r.failure)})
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
@@ -428,8 +428,8 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	}
 }
 
-// tooMany reports whether the replica has been started maxIncarnations times within incarnationWindow.
-func (r *Replica) tooMany() bool {
+// inCrashLoop reports whether the replica has been started maxIncarnations times within incarnationWindow.
+func (r *Replica) inCrashLoop() bool {
 	for len(r.starts) > 0 && time.Since(r.starts[0]) > incarnationWindow {
 		r.starts = r.starts[1:]
 	}

@@ -14,7 +14,7 @@ type restored struct {
 }
 
 func (r *Replica) readRestored() (restored, error) {
-	record, err := metadata.RestoreOf(r.o.Config.DataDir, r.o.Persistence.Files)
+	record, err := metadata.LoadRestoreRecord(r.o.Config.DataDir, r.o.Persistence.Files)
 	if err != nil {
 		return restored{}, err
 	}
@@ -22,10 +22,10 @@ func (r *Replica) readRestored() (restored, error) {
 	return restored{record.RestorePoint, replaced}, err
 }
 
-// copiedAt returns a tree's last zxid if the tree holds only imported data, and otherwise 0. This also detects imported
+// importedZxid returns a tree's last zxid if the tree holds only imported data, and otherwise 0. This also detects imported
 // data that arrived in a snapshot from another server: an import leaves a version in /zookeeper/config that is above
 // the last imported zxid and below the zxid of any later record.
-func copiedAt(t *znode.Tree) wire.Zxid {
+func importedZxid(t *znode.Tree) wire.Zxid {
 	z, _ := t.Lookup(znode.ConfigPath)
 	if _, version := t.Membership(); version > t.AppliedZxid() { // a membership restored from a backup
 		return t.AppliedZxid()

@@ -29,7 +29,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 		c.DataLogDir = c.DataDir
 		c.Servers = []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}
 	}
-	restored := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, NewestSeenZxid: at, AcceptedEpoch: 6}
+	restored := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: 6}
 	if _, err := restored.Store(&from, o); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func copyState(t *testing.T, from *recovered, to *config.Config) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.Put(chunk), incoming{in, empty.log, state.Zxid()}.Finish(), empty.close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.log, state.Zxid()}.Finish(), empty.close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 }

@@ -26,24 +26,24 @@ func (r *Replica) seeds(ctx context.Context) ([]string, error) {
 	return r.o.Network.Resolver().ResolveSeeds(ctx, r.o.Config.Gather.Names)
 }
 
-// self returns the inputs from which package discovery determines this server's own address.
-func (r *Replica) self() discovery.AddressSelector {
+// addressSelector returns the inputs from which package discovery determines this server's own address.
+func (r *Replica) addressSelector() discovery.AddressSelector {
 	g := r.o.Config.Gather
-	return discovery.AddressSelector{ProcessID: r.o.ProcessID, ConfiguredAddress: g.Own, SRV: g.UsesSRV(), Port: r.o.Network.Port()}
+	return discovery.AddressSelector{ProcessID: r.o.ProcessID, ConfiguredAddress: g.Own, SeedsFromSRV: g.UsesSRV(), Port: r.o.Network.Port()}
 }
 
 // probeAll sends a discovery request to all addresses concurrently, and returns the responses or errors in the same
 // order.
-func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.Probe {
+func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	probes := make([]discovery.Probe, len(addresses))
+	probes := make([]discovery.ProbeResult, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {
 		all.Go(func() {
 			answer, err := r.o.Network.ExchangeNodeInfo(ctx, address, info)
-			if probes[i] = (discovery.Probe{Address: address, Info: &answer}); err != nil {
-				probes[i] = discovery.Probe{Address: address, Error: err.Error(), Unresolved: errors.As(err, new(*net.DNSError))}
+			if probes[i] = (discovery.ProbeResult{Address: address, Info: &answer}); err != nil {
+				probes[i] = discovery.ProbeResult{Address: address, Error: err.Error(), Unresolved: errors.As(err, new(*net.DNSError))}
 			}
 		})
 	}
@@ -51,34 +51,34 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 	return probes
 }
 
-// claimPort binds the quorum port that the seed addresses give for this machine, in addition to the default port, if
+// bindSeedPort binds the quorum port that the seed addresses give for this machine, in addition to the default port, if
 // the two may differ. It is called while a server has not found its own address among the seeds.
-func (r *Replica) claimPort(ctx context.Context, seeds []string) {
-	if r.o.Config.Gather.PortMayDiffer() {
+func (r *Replica) bindSeedPort(ctx context.Context, seeds []string) {
+	if r.o.Config.Gather.IsPortAmbiguous() {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
 		r.o.Network.BindAdvertisedPort(ctx, seeds)
 	}
 }
 
-// survey probes addresses, which include the seeds, for a server that is not a member yet. It returns the answers and
+// probeSeeds probes addresses, which include the seeds, for a server that is not a member yet. It returns the answers and
 // this server's server.N line, which is "" while its own address is unknown.
-func (g *bootstrapRun) survey(ctx context.Context, seeds, addresses []string) (answers []bootstrap.Answer, line string, err error) {
-	cfg, self := g.o.Config, g.self()
+func (g *bootstrapRun) probeSeeds(ctx context.Context, seeds, addresses []string) (answers []bootstrap.ProbeResult, line string, err error) {
+	cfg, self := g.o.Config, g.addressSelector()
 	probes := g.probeAll(ctx, addresses, *g.info.Load())
-	if len(cfg.Gather.Names) == 1 && !self.SRV {
-		probes = discovery.UsableProbes(probes)
+	if len(cfg.Gather.Names) == 1 && !self.SeedsFromSRV {
+		probes = discovery.DropUnreachableIPFamily(probes)
 	}
 	for _, p := range probes {
-		answers = append(answers, bootstrap.Answer{Address: p.Address, NodeInfo: p.Info, Error: p.Error, FromCaller: !slices.Contains(seeds, p.Address)})
+		answers = append(answers, bootstrap.ProbeResult{Address: p.Address, NodeInfo: p.Info, Error: p.Error, LearnedFromProbe: !slices.Contains(seeds, p.Address)})
 	}
-	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.Probe) bool { return !slices.Contains(seeds, p.Address) })
-	if g.own = cmp.Or(self.ConfiguredAddress, self.AmongSeeds(ofSeeds, g.own), g.own); g.own == "" {
-		g.claimPort(ctx, seeds)
+	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.ProbeResult) bool { return !slices.Contains(seeds, p.Address) })
+	if g.own = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.own), g.own); g.own == "" {
+		g.bindSeedPort(ctx, seeds)
 	}
 	own := g.own
 	if own == "" && len(seeds) > 0 {
-		own = self.NonSeedAddress(probes, time.Since(g.began))
+		own = self.FallbackAddress(probes, time.Since(g.began))
 	}
 	if own != "" {
 		line, err = cfg.ServerLine(own)

@@ -61,8 +61,8 @@ func (r *Replica) autopilotOptions() *leader.AutopilotOptions {
 	return &leader.AutopilotOptions{
 		Options:    autopilot.Options{Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter},
 		Membership: func() (serverlist.Membership, wire.Zxid) { return *e.list.Load(), wire.Zxid(e.version.Load()) },
-		AmendView: func(v *autopilot.LeaderView) {
-			v.AddressChanges, v.BlockedReason, v.MembershipNotLogged = e.moves(), cmp.Or(v.BlockedReason, e.converting()), e.restored.point.ID != "" && e.version.Load() == 0
+		CompleteLeaderView: func(v *autopilot.LeaderView) {
+			v.AddressChanges, v.BlockedReason, v.MembershipNotLogged = e.moves(), cmp.Or(v.BlockedReason, e.conversionBlocker()), e.restored.point.ID != "" && e.version.Load() == 0
 		},
 		OnChange: func() { counters.MembershipChanges.Add(1) },
 		OnHealth: func(s membership.Health) { counters.Autopilot.Store(&s) },
@@ -77,7 +77,7 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 	e.end = func() { root.Send(server, &RemovedFromEnsemble{}) }
 	e.request = func(m any) (any, error) { return root.RequestFuture(peer, m, requestTimeout).Result() }
 	e.startLocating()
-	e.r.o.Network.OnNodeInfo(func(ctx context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
+	e.r.o.Network.SetDiscoveryHandler(func(ctx context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
 		c := e.nodeInfo()
 		e.noteCaller(c, q)
 		if q.Info.Request != "" && q.Info.ProcessID != c.ProcessID {
@@ -92,7 +92,7 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 func (e *ensemble) nodeInfo() peermsg.NodeInfo {
 	cfg, list := e.r.o.Config, e.list.Load()
 	c := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID, IsMember: true, ID: cfg.MyID, ClusterID: e.m.log.ClusterID(), Membership: list.String(), InitialCluster: e.stored.InitialCluster,
-		Imported: e.hasOnlyImportedData(), Restore: e.restored.point}
+		DataImported: e.hasOnlyImportedData(), Restore: e.restored.point}
 	if w := e.pendingRequest.Load(); w != nil {
 		c.Request = *w
 	}
@@ -221,11 +221,11 @@ func (r *Replica) updateMemberState(c actor.Context, role *actor.PID) {
 
 func (r *Replica) onCheckPendingLeave(c actor.Context, m *checkPendingLeave) {
 	e, mode := r.servers, r.o.Metrics.Role()
-	if e == nil || r.ending || !m.role.Equal(e.serves.Load()) || mode == "" || mode == metrics.ReadOnly {
+	if e == nil || r.ending || !m.role.Equal(e.serves.Load()) || mode == "" || mode == metrics.RoleReadOnly {
 		return
 	}
 	servedFor := time.Since(m.since)
-	if r.storeMemberState(servedFor); servedFor < bootstrap.LeaveExpiry || !e.listed(*e.list.Load()) {
+	if r.storeMemberState(servedFor); servedFor < bootstrap.LeaveRequestExpiry || !e.listed(*e.list.Load()) {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(pendingLeaveInterval, func() { root.Send(self, m) })
 	}
@@ -293,8 +293,8 @@ func (e *ensemble) storeMemberState(list serverlist.Membership, version wire.Zxi
 		return
 	}
 	request := e.pendingRequest.Load()
-	o := bootstrap.Observation{Servers: list.String(), InMembership: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
-		Final: serves && membership.ConfigIsFinal(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()))}
+	o := bootstrap.MembershipObservation{Config: list.String(), InMembership: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
+		ConfigIsFinal: serves && membership.ReconfigIsComplete(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()))}
 	rejoin, warning := false, health.Reason{}
 	if !o.InMembership {
 		warning = reason.NotAMember.New()

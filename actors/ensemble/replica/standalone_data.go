@@ -16,23 +16,23 @@ import (
 // A server often runs standalone before it gets its ensemble's configuration, for example when installing a package
 // starts the service. Such data has no cluster id, and its zxids collide with every other server's.
 
-// setAsideUnused moves a new member's data aside, so that it starts empty, if the data is from standalone mode and has
+// quarantineUnusedData moves a new member's data aside, so that it starts empty, if the data is from standalone mode and has
 // no client write.
-func (r *Replica) setAsideUnused() error {
+func (r *Replica) quarantineUnusedData() error {
 	cfg, o := r.o.Config, r.o.Persistence
 	if !cfg.NeedsBootstrap() && (cfg.Gather.Enabled() || len(cfg.OtherServers()) == 0 || len(cfg.Follow) > 0) {
 		return nil
 	}
-	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || !held.HasData {
 		return err
 	}
 	stored := node.StoredLog{Imported: held.ImportedZxid != 0, LogIntact: true}
 	// Check the metadata first, to avoid opening the log.
-	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() {
+	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.IsCompleteStandaloneLog() {
 		return err
 	}
-	log, err := persistence.OpenLogInUse(cfg.DataDir, cfg.DataLogDir, o)
+	log, err := persistence.OpenActiveLog(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (r *Replica) setAsideUnused() error {
 	if err = errors.Join(err, log.Close()); err != nil || !unused {
 		return err
 	}
-	dir, err := persistence.SetAside(cfg.DataDir, cfg.DataLogDir, o)
+	dir, err := persistence.MoveDataAside(cfg.DataDir, cfg.DataLogDir, o)
 	if dir != "" {
 		r.o.Log.Info().Str("code", "unused_data_moved_aside").Str("directory", dir).Msg("no client wrote to this server while it was standalone: its files are moved aside, and it starts empty")
 	}
@@ -52,8 +52,8 @@ var errWritten = errors.New("a client's write")
 
 // isUnused reports whether a log was written in standalone mode, is complete, and has no client write.
 func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
-	stored.ClusterID, stored.Trimmed, stored.LogIntact = log.ClusterID(), log.TrimmedZxid(), log.IsIntact()
-	if stored.Accepted, _ = log.Epochs(); !stored.MayBeUnused() {
+	stored.ClusterID, stored.TrimmedZxid, stored.LogIntact = log.ClusterID(), log.TrimmedZxid(), log.IsIntact()
+	if stored.AcceptedEpoch, _ = log.Epochs(); !stored.IsCompleteStandaloneLog() {
 		return false, nil
 	}
 	err := log.Scan(0, func(entry schema.Entry) error {

@@ -30,15 +30,15 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 	if err != nil {
 		return fmt.Errorf("%w: /zookeeper/config: %w", errDamaged, err)
 	}
-	next, err := r.loggedLists()
+	next, err := r.loggedMemberships()
 	if err != nil {
 		return err
 	}
 	if len(next) > 0 {
 		last = next[len(next)-1]
 	}
-	stored := node.StoredIdentity{ClusterID: r.log.ClusterID(), Members: last.Quorum().AllServers()}
-	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
+	stored := node.StoredIdentity{ClusterID: r.log.ClusterID(), Members: last.QuorumConfig().AllServers()}
+	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
 		return err
 	}
 	switch ok, voters, err := stored.MayRunStandalone(self); {
@@ -62,9 +62,9 @@ func errEnsembleData(whose, missing string) error {
 		"To run standalone with these data, write them to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
 }
 
-// attempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files
+// readAttempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files
 // meanwhile.
-const attempts = 5
+const readAttempts = 5
 
 // CheckStandaloneData returns the error that a standalone server, or a self-managed server that is not a member, would
 // report about its data at startup. It writes nothing, and is safe while the server runs.
@@ -76,7 +76,7 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 	case cfg.Ensemble():
 		return nil
 	}
-	for range attempts {
+	for range readAttempts {
 		if err = check(cfg, unlocked.New().Options()); !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -84,9 +84,9 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 	return err
 }
 
-// CheckSoleVoter returns an error if the configuration file lists only this server, without making it standalone, while
+// CheckSoleVoterData returns an error if the configuration file lists only this server, without making it standalone, while
 // the data is from an ensemble with other voters. Such a server would start but never serve.
-func CheckSoleVoter(cfg *config.Config) error {
+func CheckSoleVoterData(cfg *config.Config) error {
 	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || cfg.TrustEmpty {
 		return nil
 	}
@@ -94,7 +94,7 @@ func CheckSoleVoter(cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	voters, err := quorum.OtherVoters(cfg.MyID, rules)
+	voters, err := quorum.LastMultiServerVoters(cfg.MyID, rules)
 	if err != nil || len(voters) == 0 {
 		return err
 	}
@@ -102,11 +102,11 @@ func CheckSoleVoter(cfg *config.Config) error {
 }
 
 func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {
-	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || !held.HasData {
 		return err
 	}
-	log, err := persistence.OpenLogInUse(cfg.DataDir, cfg.DataLogDir, o)
+	log, err := persistence.OpenActiveLog(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*reco
 		return nil, err
 	}
 	r := &recovered{disk: disk{txlog, state}, tree: tree, checkpoint: tree.AppliedZxid(), takenOver: true, origin: tree.AppliedZxid()}
-	if r.since, err = txlog.ContainerAgeBase(inject.Wall().UnixMilli()); err != nil {
+	if r.since, err = txlog.ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
 	if err := r.check(tree); err != nil {
@@ -44,7 +44,7 @@ func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*reco
 
 // check verifies that an imported tree matches the checkpoint that was written from it.
 func (r *recovered) check(tree *znode.Tree) error {
-	zxid, digest := r.state.Applied()
+	zxid, digest := r.state.ZxidAndDigest()
 	err := r.log.CheckSnapshotZxid(zxid)
 	if err == nil && (zxid != tree.AppliedZxid() || digest != tree.Digest()) {
 		err = fmt.Errorf("%w: the state is at %v with digest %x, but the takeover was at %v with digest %x", errDamaged,
@@ -60,14 +60,14 @@ type OfflineData struct {
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	// ClusterIDs holds the data's cluster id, and the ids of the ensembles that the server was in before.
 	ClusterIDs []string
-	// UnusedRestore identifies the backup restore that produced this data. It is set only if the server has not entered
+	// UnservedRestore identifies the backup restore that produced this data. It is set only if the server has not entered
 	// an epoch or logged a record since that restore.
-	UnusedRestore metadata.RestoreRecord
+	UnservedRestore metadata.RestoreRecord
 }
 
-// ReadOffline reads the data of a server that is not running.
-func ReadOffline(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*OfflineData, error) {
-	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+// ReadOfflineData reads the data of a server that is not running.
+func ReadOfflineData(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*OfflineData, error) {
+	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err == nil && !info.HasData {
 		err = fmt.Errorf("there is no server data in %s", cfg.StateDir())
 	}
@@ -90,8 +90,8 @@ func ReadOffline(cfg *config.Config, o persistence.Options, log zerolog.Logger) 
 	if id := r.log.ClusterID(); id != "" {
 		s.ClusterIDs = append(s.ClusterIDs, id)
 	}
-	if imported, _ := r.log.Imported(); err == nil && imported && end(r.log) == info.ImportedZxid {
-		s.UnusedRestore, err = metadata.RestoreOf(cfg.DataDir, o.Files)
+	if imported, _ := r.log.ImportStatus(); err == nil && imported && end(r.log) == info.ImportedZxid {
+		s.UnservedRestore, err = metadata.LoadRestoreRecord(cfg.DataDir, o.Files)
 	}
 	return s, errors.Join(err, r.close())
 }

@@ -48,12 +48,12 @@ func (r *Replica) begin(ctx context.Context) (*recovered, error) {
 		return r.startStandalone(ctx)
 	}
 	r.former = apache.NewOldEnsemble(cfg.Follow, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
-	f, err := &following{r}, error(nil)
+	f, err := &migrationStart{r}, error(nil)
 	if r.known, err = metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files); err != nil {
 		return nil, err
 	}
-	r.former.ElectionAddresses, r.former.PersistVoting = r.known.ElectionAddresses, func(polls []string) error {
-		return metadata.SaveMigrationState(cfg.DataDir, r.o.Persistence.Files, metadata.MigrationState{ElectionAddresses: polls})
+	r.former.ElectionAddresses, r.former.PersistElectionAddresses = r.known.OldElectionAddresses, func(polls []string) error {
+		return metadata.SaveMigrationState(cfg.DataDir, r.o.Persistence.Files, metadata.MigrationState{OldElectionAddresses: polls})
 	}
 	m, err := f.recover()
 	if err != nil || r.takenOver {
@@ -62,27 +62,27 @@ func (r *Replica) begin(ctx context.Context) (*recovered, error) {
 	return f.join(ctx, m)
 }
 
-// leaveOld closes the connection to the old ensemble's leader, if a failed startup has left one open.
-func (r *Replica) leaveOld() {
+// closeOldLeaderConn closes the connection to the old ensemble's leader, if a failed startup has left one open.
+func (r *Replica) closeOldLeaderConn() {
 	if r.joined != nil {
 		r.joined.Close()
 		r.joined = nil
 	}
 }
 
-// following implements the startup of a server that migrates from a running Apache ZooKeeper ensemble (follow= in its
+// migrationStart implements the startup of a server that migrates from a running Apache ZooKeeper ensemble (follow= in its
 // configuration). The server recovers any data that it replicated in an earlier run, and then joins that ensemble's
 // leader.
-type following struct{ *Replica }
+type migrationStart struct{ *Replica }
 
 // recover reads the data that this server has from an earlier run. It returns nil if there is none. It sets takenOver if
 // the data shows that this server's ensemble has taken over.
-func (f *following) recover() (*recovered, error) {
+func (f *migrationStart) recover() (*recovered, error) {
 	cfg := f.o.Config
 	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
 		return nil, errors.Join(err, fmt.Errorf("follow is set, and %s has an Apache ZooKeeper's data: give this server a dataDir of its own", cfg.DataDir))
 	}
-	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
+	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	if err != nil || !info.HasData {
 		return nil, err
 	}
@@ -91,11 +91,11 @@ func (f *following) recover() (*recovered, error) {
 		return nil, err
 	}
 	id := m.log.ClusterID()
-	switch copied, _ := m.log.Imported(); {
-	case copied && !marked(m.tree):
+	switch copied, _ := m.log.ImportStatus(); {
+	case copied && !hasCutoverMarker(m.tree):
 		return m, nil // no cutover marker: as far as this server knows, the old ensemble is still active
 	case copied: // the server stopped after the cutover, before the new ensemble had its first epoch
-		if err := errors.Join(f.succeed(end(m.log)), m.enterNextEpoch()); err != nil {
+		if err := errors.Join(f.recordCutover(end(m.log)), m.enterNextEpoch()); err != nil {
 			return nil, errors.Join(err, m.close())
 		}
 	case id == "" && end(m.log) == 0:
@@ -106,10 +106,10 @@ func (f *following) recover() (*recovered, error) {
 	}
 	cut := wire.Zxid(0)
 	// The new ensemble has not logged a record yet, so the log ends at the cutover.
-	if last := end(m.log); last.Epoch() < current(m.log) {
+	if last := end(m.log); last.Epoch() < currentEpoch(m.log) {
 		cut = last
 	}
-	if err := f.succeed(cut); err != nil {
+	if err := f.recordCutover(cut); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
 	why := "this ensemble has its own writes, so it no longer follows the old one"
@@ -120,16 +120,16 @@ func (f *following) recover() (*recovered, error) {
 	return m, nil
 }
 
-// current returns the current epoch that is stored in the log.
-func current(l *wal.Log) wire.Epoch {
-	_, current := l.Epochs()
-	return current
+// currentEpoch returns the current epoch that is stored in the log.
+func currentEpoch(l *wal.Log) wire.Epoch {
+	_, currentEpoch := l.Epochs()
+	return currentEpoch
 }
 
-// marked reports whether a tree contains the special session that marks the cutover from an Apache ZooKeeper ensemble.
-func marked(t *znode.Tree) (is bool) {
+// hasCutoverMarker reports whether a tree contains the special session that marks the cutover from an Apache ZooKeeper ensemble.
+func hasCutoverMarker(t *znode.Tree) (is bool) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
-		is = is || protocol.IsMarker(id, protocol.MarkerCutover)
+		is = is || protocol.IsMarkerSession(id, protocol.MarkerCutover)
 	})
 	return is
 }
@@ -143,22 +143,22 @@ func (r *recovered) enterNextEpoch() error {
 
 // join connects to the old ensemble's leader. If the leader can send the transactions that this server lacks, the server
 // keeps its own data m, which may be nil. Otherwise it copies the leader's snapshot.
-func (f *following) join(ctx context.Context, m *recovered) (*recovered, error) {
+func (f *migrationStart) join(ctx context.Context, m *recovered) (*recovered, error) {
 	var o protocol.Options
 	if m != nil {
 		o = position(m)
 	}
-	o.IsVoter = f.known.ElectionAddresses != nil
+	o.IsVoter = f.known.OldElectionAddresses != nil
 	if o.CutoverCommitted(f.known.CutoverZxid) {
-		return f.joinSuccessors(m, o)
+		return f.joinNewEnsemble(m, o)
 	}
 	for {
 		j, err := f.former.Join(ctx, o)
 		switch {
 		case errors.Is(err, apache.ErrTakenOver):
-			return f.joinSuccessors(m, o)
+			return f.joinNewEnsemble(m, o)
 		case err != nil:
-			return nil, errors.Join(err, m.giveUp())
+			return nil, errors.Join(err, m.closeIfOpen())
 		case m != nil && o.CommittedZxid == m.tree.AppliedZxid() && !j.NeedsSnapshot(o.CommittedZxid):
 			f.joined = j
 			return m, nil
@@ -173,13 +173,13 @@ func (f *following) join(ctx context.Context, m *recovered) (*recovered, error) 
 }
 
 // replace replaces this server's data m, which may be nil, with the snapshot of the old ensemble's leader.
-func (f *following) replace(ctx context.Context, m *recovered, j *apache.LeaderHandshake) (*recovered, error) {
+func (f *migrationStart) replace(ctx context.Context, m *recovered, j *apache.LeaderHandshake) (*recovered, error) {
 	t, err := f.load(ctx, j)
-	if err = errors.Join(err, m.giveUp()); err == nil && m != nil {
+	if err = errors.Join(err, m.closeIfOpen()); err == nil && m != nil {
 		err = persistence.RemoveImport(f.o.Config.DataDir, f.o.Config.DataLogDir, f.o.Persistence)
 	}
 	if err == nil {
-		err = takeover.StoreLiveCopy(f.o.Config, f.o.Persistence, t, j.Epoch())
+		err = takeover.StoreReplicatedTree(f.o.Config, f.o.Persistence, t, j.Epoch())
 	}
 	if err == nil {
 		m, err = recoverReplica(f.o.Config, f.o.Persistence, f.o.Log)
@@ -193,22 +193,22 @@ func (f *following) replace(ctx context.Context, m *recovered, j *apache.LeaderH
 }
 
 // load receives the leader's snapshot. A leader without any transaction sends none: then the tree is empty.
-func (f *following) load(ctx context.Context, j *apache.LeaderHandshake) (*znode.Tree, error) {
+func (f *migrationStart) load(ctx context.Context, j *apache.LeaderHandshake) (*znode.Tree, error) {
 	if !j.SendsSnapshot() {
 		return znode.New(), nil
 	}
 	t, err := j.LoadSnapshot(ctx, f.o.Log)
-	if err == nil && marked(t) {
+	if err == nil && hasCutoverMarker(t) {
 		err = errors.New("the old ensemble has handed over already, within the last minute; to join those that have taken over, remove follow; " +
 			"if you have gone back to the old ensemble, start again in a minute")
 	}
 	return t, err
 }
 
-// joinSuccessors prepares a server that was down during the migration's cutover to join the new ensemble. If its log
+// joinNewEnsemble prepares a server that was down during the migration's cutover to join the new ensemble. If its log
 // ends with the cutover marker, the server keeps its data m and can vote. Otherwise it starts empty and synchronizes
 // with the new leader. m may be nil.
-func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered, error) {
+func (f *migrationStart) joinNewEnsemble(m *recovered, o protocol.Options) (*recovered, error) {
 	cfg, cut := f.o.Config, wire.Zxid(0)
 	if o.EndsWithCutoverMarker() {
 		cut = o.LastZxid
@@ -224,7 +224,7 @@ func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered
 		err = errors.Join(m.close(), persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence))
 	}
 	if err == nil {
-		err = f.succeed(cut)
+		err = f.recordCutover(cut)
 	}
 	if err != nil {
 		return nil, err
@@ -232,8 +232,8 @@ func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered
 	return recoverReplica(cfg, f.o.Persistence, f.o.Log)
 }
 
-// giveUp closes the data files. Unlike close, it accepts a nil receiver.
-func (r *recovered) giveUp() error {
+// closeIfOpen closes the data files. Unlike close, it accepts a nil receiver.
+func (r *recovered) closeIfOpen() error {
 	if r == nil {
 		return nil
 	}
@@ -277,32 +277,32 @@ func (r *Replica) join(c actor.Context, o peer.Options) {
 func (r *Replica) startPeer(c actor.Context, old apache.SessionTimeouts) {
 	r.peer = r.child(c, "peer", func() actor.Actor { return peer.New(r.options) })
 	if r.servers != nil {
-		r.o.Network.OnUnlistedServer(r.servers.unlistedCheck(c.ActorSystem().Root, r.peer))
+		r.o.Network.SetNonMemberHandler(r.servers.nonMemberCheck(c.ActorSystem().Root, r.peer))
 		r.servers.answerDiscovery(c.ActorSystem().Root, r.peer, c.Parent())
 	}
 	r.watch(c, old)
 }
 
-// onHandedOver starts the peer actor after the cutover from the Apache ZooKeeper ensemble. Client sessions still send
+// onCutover starts the peer actor after the cutover from the Apache ZooKeeper ensemble. Client sessions still send
 // their requests to the actor that followed the old ensemble, which now forwards them.
-func (r *Replica) onHandedOver(c actor.Context, m *apache.TakeoverDone) {
+func (r *Replica) onCutover(c actor.Context, m *apache.TakeoverDone) {
 	if r.ending {
 		return
 	}
 	// Keep the election addresses: if this server crashes now, its log may lack the cutover marker, and it must contact
 	// the old servers again.
-	r.forwarder, r.takenOver, r.known = r.peer, true, metadata.MigrationState{ElectionAddresses: r.former.ElectionAddresses, CutoverZxid: m.Zxid}
-	r.remember()
-	r.options.CarryOver.Tail, r.options.CarryOver.AppliedZxid, r.options.CarryOver.ClusterVersion = nil, m.Zxid, schema.ClusterVersionRelayed
+	r.forwarder, r.takenOver, r.known = r.peer, true, metadata.MigrationState{OldElectionAddresses: r.former.ElectionAddresses, CutoverZxid: m.Zxid}
+	r.persistMigrationState()
+	r.options.RecoveredLog.UnappliedBatches, r.options.RecoveredLog.AppliedZxid, r.options.RecoveredLog.ClusterVersion = nil, m.Zxid, schema.ClusterVersionOfMigratedTxns
 	if r.servers != nil {
 		r.servers.origin.Store(uint64(m.Zxid))
 	}
 	r.startPeer(c, m.SessionTimeouts)
 }
 
-// introduce runs when a leader or follower role starts serving. After a migration's cutover, it tells the actor that
+// forwardToRole runs when a leader or follower role starts serving. After a migration's cutover, it tells the actor that
 // followed the old ensemble to forward client requests to that role.
-func (r *Replica) introduce(c actor.Context, role *actor.PID) {
+func (r *Replica) forwardToRole(c actor.Context, role *actor.PID) {
 	if r.forwarder != nil {
 		c.Send(r.forwarder, &apache.RoleStarted{Role: role})
 	}

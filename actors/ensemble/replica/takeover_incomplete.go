@@ -16,11 +16,11 @@ import (
 // A server that has replicated a running Apache ZooKeeper ensemble, but has not seen the cutover, must not lead after
 // follow= is removed. The old ensemble may still be running, which would be a split brain.
 
-// onlyCopied reports whether the data was replicated from a running ensemble without a cutover. Other imports look
+// isUnfinishedMigration reports whether the data was replicated from a running ensemble without a cutover. Other imports look
 // different: an offline import has Apache's files beside it, and a restored backup is marked as unverified.
-func (r *recovered) onlyCopied(cfg *config.Config) bool {
-	copied, unverified := r.log.Imported()
-	if !copied || unverified || marked(r.tree) {
+func (r *recovered) isUnfinishedMigration(cfg *config.Config) bool {
+	copied, unverified := r.log.ImportStatus()
+	if !copied || unverified || hasCutoverMarker(r.tree) {
 		return false
 	}
 	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
@@ -33,25 +33,25 @@ func (r *Replica) startStandalone(ctx context.Context) (*recovered, error) {
 	cfg := r.o.Config
 	known, err := metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
 	// By removing follow= after a split brain, the operator has chosen to keep this ensemble.
-	if err == nil && known.SplitBrain != "" {
-		known.SplitBrain = ""
+	if err == nil && known.SplitBrainReport != "" {
+		known.SplitBrainReport = ""
 		err = metadata.SaveMigrationState(cfg.DataDir, r.o.Persistence.Files, known)
 	}
 	if err != nil {
 		return nil, err
 	}
 	m, err := begin(cfg, r.o.Persistence, r.o.Log)
-	if err != nil || cfg.TrustCopied || !m.onlyCopied(cfg) {
+	if err != nil || cfg.TrustCopied || !m.isUnfinishedMigration(cfg) {
 		return m, err
 	}
 	r.known = known
 	r.former = apache.NewOldEnsemble(nil, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
-	return (&following{r}).join(ctx, m)
+	return (&migrationStart{r}).join(ctx, m)
 }
 
 // CheckTakeoverIncomplete reports whether a server would wait with reason.TakeoverIncomplete. It writes nothing if o is read-only.
 func CheckTakeoverIncomplete(cfg *config.Config, o persistence.Options) (bool, error) {
-	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || info.ImportedZxid == 0 || len(cfg.Follow) > 0 || cfg.TrustCopied {
 		return false, err
 	}
@@ -59,7 +59,7 @@ func CheckTakeoverIncomplete(cfg *config.Config, o persistence.Options) (bool, e
 	if err != nil {
 		return false, err
 	}
-	copied, _ := log.Imported()
+	copied, _ := log.ImportStatus()
 	if err := errors.Join(log.Close(), state.Close()); !copied || err != nil {
 		return false, err
 	}
@@ -67,5 +67,5 @@ func CheckTakeoverIncomplete(cfg *config.Config, o persistence.Options) (bool, e
 	if err != nil {
 		return false, err
 	}
-	return m.onlyCopied(cfg), m.close()
+	return m.isUnfinishedMigration(cfg), m.close()
 }

@@ -26,8 +26,8 @@ func (r *Replica) watch(c actor.Context, sessions apache.SessionTimeouts) {
 	if len(cfg.Follow) == 0 || !r.takenOver {
 		return
 	}
-	if r.known.SplitBrain != "" {
-		c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrain})
+	if r.known.SplitBrainReport != "" {
+		c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrainReport})
 		return
 	}
 	// A server that was down during the cutover does not know its zxid, and uses the last applied one.
@@ -61,13 +61,13 @@ func (r *Replica) onTakeoverSplitBrain(c actor.Context, m *takeoverSplitBrain) {
 	if logs := r.o.Config.LogDir(); logs != own {
 		own += " and " + logs
 	}
-	r.known.SplitBrain = reason.TakeoverSplitBrain.Format(r.known.CutoverZxid, m.old, last, own)
-	r.remember()
-	c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrain})
+	r.known.SplitBrainReport = reason.TakeoverSplitBrain.Format(r.known.CutoverZxid, m.old, last, own)
+	r.persistMigrationState()
+	c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrainReport})
 }
 
-// remember persists the migration state in the background.
-func (r *Replica) remember() {
+// persistMigrationState persists the migration state in the background.
+func (r *Replica) persistMigrationState() {
 	o, known := r.o, r.known
 	r.busy.Go(func() {
 		if err := metadata.SaveMigrationState(o.Config.DataDir, o.Persistence.Files, known); err != nil {
@@ -76,8 +76,8 @@ func (r *Replica) remember() {
 	})
 }
 
-// succeed records during startup that the cutover has happened, at zxid cut, or 0 if that is unknown.
-func (f *following) succeed(cut wire.Zxid) error {
+// recordCutover records during startup that the cutover has happened, at zxid cut, or 0 if that is unknown.
+func (f *migrationStart) recordCutover(cut wire.Zxid) error {
 	f.takenOver = true
 	if cut != 0 && f.known.CutoverZxid == 0 {
 		f.known = metadata.MigrationState{CutoverZxid: cut}
@@ -85,5 +85,5 @@ func (f *following) succeed(cut wire.Zxid) error {
 			return err
 		}
 	}
-	return apache.RecordSuccess(f.o.Config.DataDir, f.known.CutoverZxid)
+	return apache.RecordTakeoverSuccess(f.o.Config.DataDir, f.known.CutoverZxid)
 }

@@ -85,14 +85,14 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.Put(stateAt(t, r.tree.AppliedZxid())), incoming{in, r.log, r.tree.AppliedZxid()}.Finish(), r.close()); err != nil {
+	if err := errors.Join(in.PutChunk(stateAt(t, r.tree.AppliedZxid())), incoming{in, r.log, r.tree.AppliedZxid()}.Finish(), r.close()); err != nil {
 		t.Fatal(err)
 	}
 	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	defer r.close()
-	if taken, _ := r.log.Imported(); taken || !r.takenOver || r.log.ClusterID() != "" {
+	if taken, _ := r.log.ImportStatus(); taken || !r.takenOver || r.log.ClusterID() != "" {
 		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.takenOver, r.log.ClusterID())
 	}
 }
@@ -129,7 +129,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.Put(chunk), incoming{in, r.log, state.Zxid()}.Finish(), r.close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.log, state.Zxid()}.Finish(), r.close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
@@ -147,17 +147,17 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	cfg, o := config.Default(), persistence.Options{}
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
-	if err := takeover.StoreLiveCopy(&cfg, o, znode.New(), 1); err != nil {
+	if err := takeover.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(os.WriteFile(filepath.Join(cfg.StateDir(), "adopting"), nil, 0o600), os.Remove(filepath.Join(cfg.StateDir(), "current"))); err != nil {
 		t.Fatal(err)
 	}
-	f := &following{&Replica{o: Options{Config: &cfg, Persistence: o, Log: zerolog.Nop()}}}
+	f := &migrationStart{&Replica{o: Options{Config: &cfg, Persistence: o, Log: zerolog.Nop()}}}
 	if m, err := f.recover(); m != nil || err != nil {
 		t.Fatalf("recover = %v, %v; want no data from an incomplete copy", m, err)
 	}
-	m, err := f.joinSuccessors(nil, protocol.Options{})
+	m, err := f.joinNewEnsemble(nil, protocol.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +174,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		cfg, o := config.Default(), persistence.Options{}
 		cfg.DataDir, cfg.Follow = t.TempDir(), follow
 		cfg.DataLogDir = cfg.DataDir
-		if err := takeover.StoreLiveCopy(&cfg, o, znode.New(), 1); err != nil {
+		if err := takeover.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
 			t.Fatal(err)
 		}
 		state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataDir, o)
@@ -182,7 +182,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 			t.Fatal(err)
 		}
 		var body wire.Encoder
-		body.EncodeRequest(&wire.CreateSession{Timeout: protocol.MarkerTimeout})
+		body.EncodeRequest(&wire.CreateSession{Timeout: protocol.MarkerSessionTimeoutMillis})
 		last := schema.Record{Zxid: wire.MakeZxid(1, 1), Session: protocol.MarkerSessionID(1, protocol.MarkerCutover), Op: wire.OpCreateSession,
 			Body: body.Bytes()}
 		err = log.Append([]schema.Entry{{Zxid: last.Zxid, Data: schema.NewPacker().PackRecord(nil, &last)}}, 0)
@@ -196,7 +196,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
-		if at, epoch := m.tree.AppliedZxid(), current(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
+		if at, epoch := m.tree.AppliedZxid(), currentEpoch(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
 			t.Errorf("with follow=%q: takenOver = %t at zxid %v in epoch %d, want true at %v in epoch 2", follow, r.takenOver, at, epoch, last.Zxid)
 		}
 		if err := m.close(); err != nil {

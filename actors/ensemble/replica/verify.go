@@ -17,16 +17,16 @@ import (
 	"troupe/wire/schema"
 )
 
-// maxQuickState is the largest snapshot for which Verify builds the tree even if full is not set. A larger tree could
+// maxQuickSnapshotBytes is the largest snapshot for which Verify builds the tree even if full is not set. A larger tree could
 // take memory from a server that runs in the same container.
-const maxQuickState = 16 << 20
+const maxQuickSnapshotBytes = 16 << 20
 
-// Verification is the result of Verify for data that startup would accept.
-type Verification struct {
-	LastZxid         wire.Zxid // the end of the log
-	NotVerified      []string  // descriptions of the checks that were skipped
-	LatentCorruption error     // corruption in a file that startup does not read
-	CopiedUpTo       wire.Zxid // set if the files are an incomplete copy of a running server's data
+// VerifyResult is the result of Verify for data that startup would accept.
+type VerifyResult struct {
+	LastZxid           wire.Zxid // the end of the log
+	NotVerified        []string  // descriptions of the checks that were skipped
+	LatentCorruption   error     // corruption in a file that startup does not read
+	IncompleteCopyZxid wire.Zxid // set if the files are an incomplete copy of a running server's data
 	// DataBytes and LogBytes estimate how much startup writes to dataDir and dataLogDir. If these are the same
 	// directory, both hold the total.
 	DataBytes, LogBytes int64
@@ -34,9 +34,9 @@ type Verification struct {
 
 // Verify recovers the data as startup does, and returns the same error. It writes nothing, and is safe while the server
 // runs. Unless full is set, it skips the checks that are slow for large data.
-func Verify(cfg *config.Config, full bool) (v Verification, err error) {
+func Verify(cfg *config.Config, full bool) (v VerifyResult, err error) {
 	previous := ""
-	for range attempts {
+	for range readAttempts {
 		view := unlocked.New()
 		v, err = verify(cfg, view.Options(), full)
 		v.DataBytes, v.LogBytes = view.WrittenBytes(cfg.StateDir()), view.WrittenBytes(cfg.LogDir())
@@ -48,16 +48,16 @@ func Verify(cfg *config.Config, full bool) (v Verification, err error) {
 		}
 		previous = found.Error()
 	}
-	return Verification{NotVerified: []string{"the data files, which changed too fast to be read; the server's scrub verifies them"}}, nil
+	return VerifyResult{NotVerified: []string{"the data files, which changed too fast to be read; the server's scrub verifies them"}}, nil
 }
 
-func verify(cfg *config.Config, o persistence.Options, full bool) (v Verification, err error) {
+func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResult, err error) {
 	if cfg.Gather.Enabled() {
 		if _, err := metadata.MembershipOf(cfg.DataDir, o.Files); err != nil {
 			return v, err
 		}
 	}
-	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return v, err
 	}
@@ -65,15 +65,15 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v Verificatio
 		return v, nil // nothing to verify: startup would import ZooKeeper's data, which takeover.CheckImport checks
 	}
 	recoverData := recoverReplica
-	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickState; !full {
+	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickSnapshotBytes; !full {
 		recoverData, v.NotVerified = recoverWithoutTree, []string{"the tree's digest", "the log before the last checkpoint"}
 	}
 	r, err := recoverData(cfg, o, zerolog.Nop())
 	if err != nil {
 		return v, err
 	}
-	v.LastZxid, v.CopiedUpTo = end(r.log), r.copiedUpTo
-	_, err = r.log.EpochEnds(0) // an election would read the epoch ends, so verify them too
+	v.LastZxid, v.IncompleteCopyZxid = end(r.log), r.copiedUpTo
+	_, err = r.log.LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil && cfg.Ensemble() {
 		err = r.fingerprint()
 	}
@@ -94,7 +94,7 @@ func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Log
 	if err != nil {
 		return nil, err
 	}
-	r := &recovered{disk: disk{log, state}, copiedUpTo: found.CopiedUpTo}
+	r := &recovered{disk: disk{log, state}, copiedUpTo: found.OriginalLastZxid}
 	if err := r.verifyChecksums(); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
@@ -104,14 +104,14 @@ func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Log
 // verifyChecksums reads the same checkpoint and log records as recovery, which verifies their checksums, but does not
 // build a tree.
 func (r *recovered) verifyChecksums() error {
-	r.checkpoint, _ = r.state.Applied()
+	r.checkpoint, _ = r.state.ZxidAndDigest()
 	if err := r.log.CheckSnapshotZxid(r.checkpoint); err != nil {
 		return err
 	}
-	if err := r.state.LoadBytes(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
+	if err := r.state.LoadZeroCopy(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
 		return err
 	}
-	return r.read(func(replaying, int) error { return nil })
+	return r.read(func(decodedEntry, int) error { return nil })
 }
 
 // VerifyCheckpoint loads the checkpoint in a directory, compares its digest, and returns its zxid. It changes nothing.
@@ -127,7 +127,7 @@ func VerifyCheckpoint(dir string) (wire.Zxid, error) {
 
 // loadCheckpoint builds the tree from the checkpoint.
 func (r *recovered) loadCheckpoint() error {
-	zxid, digest := r.state.Applied()
+	zxid, digest := r.state.ZxidAndDigest()
 	r.checkpoint = zxid
 	l, err := load(r.state)
 	if err != nil {
@@ -142,8 +142,8 @@ func (r *recovered) loadCheckpoint() error {
 
 // warnOfCopy logs a warning if the data files were copied from a running server and lack its last writes.
 func warnOfCopy(found wal.Recovery, last wire.Zxid, log zerolog.Logger) {
-	if found.CopiedUpTo != 0 {
-		log.Warn().Str("code", "incomplete_copy").Stringer("zxid", last).Stringer("original_zxid", found.CopiedUpTo).
+	if found.OriginalLastZxid != 0 {
+		log.Warn().Str("code", "incomplete_copy").Stringer("zxid", last).Stringer("original_zxid", found.OriginalLastZxid).
 			Msg("the data files were copied from a running server and lack its last writes; an ensemble member does not vote until it is synchronized")
 	}
 }

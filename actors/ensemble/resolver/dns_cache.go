@@ -50,7 +50,7 @@ func (r *Resolver) load() {
 	r.saved = text
 	for line := range strings.Lines(text) {
 		if fields := strings.Fields(line); len(fields) > 2 {
-			e := r.entry(question{fields[1], fields[0] == kindSRV})
+			e := r.entry(query{fields[1], fields[0] == kindSRV})
 			e.answers, e.absolute = fields[2:], fields[0] == kindTarget
 		}
 	}

@@ -46,14 +46,14 @@ type Resolver struct {
 	cancel context.CancelFunc
 
 	mu      sync.Mutex
-	entries map[question]*entry
+	entries map[query]*entry
 
 	saving sync.Mutex
 	saved  string // the text that was last loaded from or saved to the CacheStore
 }
 
-// question is the cache key of a DNS query: for a host's IP addresses or, if srv is set, for SRV records.
-type question struct {
+// query is the cache key of a DNS query: for a host's IP addresses or, if srv is set, for SRV records.
+type query struct {
 	name string
 	srv  bool
 }
@@ -74,7 +74,7 @@ type entry struct {
 
 // New returns a Resolver whose cache is preloaded from Options.CacheStore.
 func New(o Options) *Resolver {
-	r := &Resolver{o: o, dns: net.DefaultResolver, entries: make(map[question]*entry)}
+	r := &Resolver{o: o, dns: net.DefaultResolver, entries: make(map[query]*entry)}
 	switch {
 	case o.Dial != nil:
 		r.dns = &net.Resolver{PreferGo: true, Dial: o.Dial}
@@ -100,7 +100,7 @@ func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, e
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip.Unmap()}, nil
 	}
-	answers, err := r.ask(ctx, question{name: host})
+	answers, err := r.resolve(ctx, query{name: host})
 	var ips []netip.Addr
 	for _, a := range answers {
 		if ip, err := netip.ParseAddr(a); err == nil {
@@ -119,7 +119,7 @@ func (r *Resolver) ResolveSeeds(ctx context.Context, names []string) (addresses 
 		host, port, err := net.SplitHostPort(name)
 		switch {
 		case err != nil:
-			targets, err := r.ask(ctx, question{name, true})
+			targets, err := r.resolve(ctx, query{name, true})
 			if err != nil {
 				return nil, err
 			}
@@ -186,9 +186,9 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return nil, first
 }
 
-// ask returns the answer to a DNS query, and starts a lookup if one is due. If that lookup takes longer than staleAfter
+// resolve returns the answer to a DNS query, and starts a lookup if one is due. If that lookup takes longer than staleAfter
 // and there is a cached result, ask returns the cached result.
-func (r *Resolver) ask(ctx context.Context, q question) ([]string, error) {
+func (r *Resolver) resolve(ctx context.Context, q query) ([]string, error) {
 	r.mu.Lock()
 	e := r.entry(q)
 	if e.used = time.Now(); e.pending == nil && !e.used.Before(e.due) {
@@ -218,12 +218,12 @@ func (r *Resolver) ask(ctx context.Context, q question) ([]string, error) {
 
 // entry returns the cache entry for a query, and creates it if necessary. If the cache is full, it evicts the least
 // recently used entry.
-func (r *Resolver) entry(q question) *entry {
+func (r *Resolver) entry(q query) *entry {
 	if e := r.entries[q]; e != nil {
 		return e
 	}
 	if len(r.entries) >= maxEntries {
-		var oldest question
+		var oldest query
 		for other, e := range r.entries {
 			if o := r.entries[oldest]; o == nil || e.used.Before(o.used) {
 				oldest = other
@@ -237,7 +237,7 @@ func (r *Resolver) entry(q question) *entry {
 
 // refresh runs a DNS lookup and updates the cache entry. After a failure it keeps the cached addresses, unless the name
 // server answered that the name does not exist.
-func (r *Resolver) refresh(q question, e *entry, absolute bool) {
+func (r *Resolver) refresh(q query, e *entry, absolute bool) {
 	answers, err := r.lookup(q, absolute)
 	dns, _ := errors.AsType[*net.DNSError](err)
 	r.mu.Lock()
@@ -271,12 +271,12 @@ func (r *Resolver) markAbsolute(targets []string) {
 	for _, target := range targets {
 		// Skip names without a dot: hosts files do not match "localhost." with its trailing dot.
 		if host, _, err := net.SplitHostPort(target); err == nil && strings.Contains(host, ".") {
-			r.entry(question{name: host}).absolute = true
+			r.entry(query{name: host}).absolute = true
 		}
 	}
 }
 
-func (r *Resolver) lookup(q question, absolute bool) (answers []string, err error) {
+func (r *Resolver) lookup(q query, absolute bool) (answers []string, err error) {
 	ctx, cancel := context.WithTimeout(r.ctx, lookupTimeout)
 	defer cancel()
 	name := q.name

@@ -48,11 +48,11 @@ func serve(t *testing.T, zone ...string) *nameServer {
 
 func (n *nameServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	n.mu.Lock()
-	question, m, gate := q.Question[0], new(dns.Msg).SetRcode(q, dns.RcodeNameError), n.gate
-	n.asked = append(n.asked, question.Name)
+	query, m, gate := q.Question[0], new(dns.Msg).SetRcode(q, dns.RcodeNameError), n.gate
+	n.asked = append(n.asked, query.Name)
 	for _, rr := range n.records {
-		if h := rr.Header(); h.Name == question.Name {
-			if m.Rcode, m.Authoritative = dns.RcodeSuccess, true; h.Rrtype == question.Qtype {
+		if h := rr.Header(); h.Name == query.Name {
+			if m.Rcode, m.Authoritative = dns.RcodeSuccess, true; h.Rrtype == query.Qtype {
 				m.Answer = append(m.Answer, rr)
 			}
 		}
@@ -81,7 +81,7 @@ func (n *nameServer) resolver(t *testing.T, store CacheStore) *Resolver {
 
 // refreshNow forces a DNS lookup of a host, even if its cached result is fresh, and waits for the result.
 func (r *Resolver) refreshNow(host string) *entry {
-	q := question{name: host}
+	q := query{name: host}
 	r.mu.Lock()
 	e := r.entry(q)
 	for e.pending != nil {
@@ -125,7 +125,7 @@ func TestLookupHost_ContinuesAfterCallerCancels(t *testing.T) {
 	cancel()
 	_, err := r.LookupHost(expired, "zk-0.zk.test.")
 	r.mu.Lock()
-	pending := r.entries[question{name: "zk-0.zk.test."}].pending
+	pending := r.entries[query{name: "zk-0.zk.test."}].pending
 	r.mu.Unlock()
 	close(gate)
 	if !errors.As(err, new(*net.DNSError)) {

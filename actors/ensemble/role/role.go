@@ -49,7 +49,7 @@ type (
 		NeedSnapshot     bool // this server's tree has to be replaced
 		Halt             bool // stop serving: there is a digest mismatch, and no quorum has the same tree
 		SuspendCandidacy bool // this server should stay out of elections for a while
-		CarryOver        zab.CarryOver
+		CarryOver        zab.RetainedState
 		// CreatedSessions lists the sessions whose createSession was committed before the role had received the table
 		// of local sessions. The peer later marks them as global in that table.
 		CreatedSessions []wire.SessionID
@@ -89,23 +89,23 @@ type Outbox struct {
 	turn    *supervise.BatchFlusher
 }
 
-// enoughBytes is the buffered size at which an Outbox flushes early, so that a lagging server can process the first
+// flushThreshold is the buffered size at which an Outbox flushes early, so that a lagging server can process the first
 // messages while the rest are encoded.
-const enoughBytes = 256 << 10
+const flushThreshold = 256 << 10
 
 // NewOutbox makes an Outbox.
 func NewOutbox(s *Senders) *Outbox {
 	return &Outbox{senders: s, packer: peermsg.NewPacker(), waiting: make(map[wire.ServerID]*Send)}
 }
 
-// WithFlusher sets the BatchFlusher that schedules the flush of buffered messages, and returns o. Send requires a
+// WithBatchFlusher sets the BatchFlusher that schedules the flush of buffered messages, and returns o. Send requires a
 // flusher; SendNow does not.
-func (o *Outbox) WithFlusher(t *supervise.BatchFlusher) *Outbox {
+func (o *Outbox) WithBatchFlusher(t *supervise.BatchFlusher) *Outbox {
 	o.turn = t
 	return o
 }
 
-// Send buffers a message until the actor calls Flush after its current mailbox batch, or until enoughBytes are
+// Send buffers a message until the actor calls Flush after its current mailbox batch, or until flushThreshold are
 // buffered. If the link is down, the message is dropped, and the actor gets PeerDisconnected.
 func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage) {
 	if o.senders.Get(to) == nil {
@@ -116,9 +116,9 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 		s = &Send{}
 		o.waiting[to] = s
 	}
-	packed := o.packer.PackPeer(nil, msg)
+	packed := o.packer.PackMessage(nil, msg)
 	s.Messages = append(s.Messages, packed)
-	if o.bytes += len(packed); o.bytes >= enoughBytes {
+	if o.bytes += len(packed); o.bytes >= flushThreshold {
 		o.Flush(c)
 	} else {
 		o.turn.Schedule(c)
@@ -140,7 +140,7 @@ func (o *Outbox) Flush(c actor.SenderContext) {
 // SendNow sends a message at once.
 func (o *Outbox) SendNow(c actor.SenderContext, to wire.ServerID, msg peermsg.PeerMessage) {
 	if pid := o.senders.Get(to); pid != nil {
-		c.Send(pid, &Send{Messages: [][]byte{o.packer.PackPeer(nil, msg)}})
+		c.Send(pid, &Send{Messages: [][]byte{o.packer.PackMessage(nil, msg)}})
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // TestOutbox_BatchesMessages: messages sent during one mailbox batch are transmitted together. The outbox flushes
-// earlier once enoughBytes are buffered.
+// earlier once flushThreshold are buffered.
 func TestOutbox_BatchesMessages(t *testing.T) {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	t.Cleanup(sys.Shutdown)
@@ -24,7 +24,7 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 	}))
 	senders := &Senders{}
 	senders.Set(2, sender)
-	outbox := NewOutbox(senders).WithFlusher(new(supervise.BatchFlusher))
+	outbox := NewOutbox(senders).WithBatchFlusher(new(supervise.BatchFlusher))
 	sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		switch c.Message().(type) {
 		case *actor.Started:
@@ -32,7 +32,7 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 				outbox.Send(c, 2, &peermsg.Commit{})
 			}
 			for range 2 {
-				outbox.Send(c, 2, &peermsg.SnapshotChunk{Data: make([]byte, enoughBytes)})
+				outbox.Send(c, 2, &peermsg.SnapshotChunk{Data: make([]byte, flushThreshold)})
 			}
 			outbox.Send(c, 2, &peermsg.Commit{})
 		case supervise.FlushBatch:

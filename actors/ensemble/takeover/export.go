@@ -27,14 +27,14 @@ type ExportResult struct {
 // Export writes a tree as the data directory of an Apache ZooKeeper server.
 func Export(dir string, t *znode.Tree, accepted, current wire.Epoch) (*ExportResult, error) {
 	e := &ExportResult{Zxid: t.AppliedZxid(), Nodes: t.Counts().Nodes}
-	c := &zookeeper.SnapshotContent{Zxid: t.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), Nodes: exported(t)}
+	c := &zookeeper.SnapshotContent{Zxid: t.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), Nodes: exportedZnodes(t)}
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
 		c.Sessions[id] = s.Timeout
 		if e.Sessions++; !bytes.Equal(s.Password, zookeeper.SessionPassword(id)) {
 			e.UnresumableSessions++
 		}
 	})
-	t.EachExpiringNode(func(_ string, z *schema.Znode, _ int) bool {
+	t.EachContainerOrTTLNode(func(_ string, z *schema.Znode, _ int) bool {
 		if z.Kind == wire.TTL {
 			e.TTLNodes++
 		} else {
@@ -47,8 +47,8 @@ func Export(dir string, t *znode.Tree, accepted, current wire.Epoch) (*ExportRes
 	return e, err
 }
 
-// exported returns all znodes for the export. It omits the membership, because the target server has its own.
-func exported(t *znode.Tree) iter.Seq2[string, *schema.Znode] {
+// exportedZnodes returns all znodes for the export. It omits the membership, because the target server has its own.
+func exportedZnodes(t *znode.Tree) iter.Seq2[string, *schema.Znode] {
 	return func(yield func(string, *schema.Znode) bool) {
 		for path, z := range t.All() {
 			if path == znode.ConfigPath {

@@ -56,7 +56,7 @@ func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zooke
 	if files == nil && err == nil {
 		return nil, nil
 	}
-	standing, serr := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
+	standing, serr := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	switch {
 	case serr != nil:
 		return nil, serr
@@ -76,7 +76,7 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 			Msg("found Apache ZooKeeper data, which is ignored because this server has its own; to import it, stop this server and move its own data away")
 		return nil
 	}
-	later, err := files.LogAfter(adopted)
+	later, err := files.LogStartingAfter(adopted)
 	if err != nil || later == "" {
 		return err
 	}
@@ -96,7 +96,7 @@ type takeover struct {
 
 // read rebuilds the tree from the old server's files.
 func (t *takeover) read() (*zookeeper.LoadResult, error) {
-	t.reported, t.files.LimitReader = time.Now(), LimitByMemory
+	t.reported, t.files.LimitReader = time.Now(), NewMemoryLimitedReader
 	found, err := t.files.Load(func() zookeeper.Tree {
 		t.restorer = znode.NewRestorer(zookeeper.SessionPassword)
 		return t.restorer
@@ -119,14 +119,14 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 		highest += epochJump()
 	}
 	zxid, accepted, current := initialPosition(t.cfg, last, highest, max(t.files.CurrentEpoch, last.Epoch()))
-	tree := t.restorer.Tree(zxid, zookeeper.NextConfig(t.restorer.Lookup(znode.ConfigPath).Data, found.Zxid))
+	tree := t.restorer.Tree(zxid, zookeeper.ConfigAfterMigration(t.restorer.Lookup(znode.ConfigPath).Data, found.Zxid))
 	read := time.Since(t.began)
-	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstMismatch != 0}
+	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstDigestMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
 		return nil, fmt.Errorf("the data of Apache ZooKeeper was read but could not be stored; its files are unchanged: %w", err)
 	}
 	counts := tree.Counts()
-	if nodes, schemes := tree.UnknownSchemes(); nodes > 0 {
+	if nodes, schemes := tree.UnknownACLSchemes(); nodes > 0 {
 		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("ACLs with these unknown schemes are kept, and match nobody")
 	}
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
@@ -134,7 +134,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 		Int("replayed", found.Transactions).Int("digests_compared", found.ComparedDigests).
 		Dur("read_ms", read).Dur("took_ms", time.Since(t.began)).
 		Msg("imported Apache ZooKeeper's data")
-	t.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeReadme(t.cfg)).Msg(StaleFilesWarning)
+	t.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeReadme(t.cfg)).Msg(StaleDataWarning)
 	return tree, nil
 }
 
@@ -145,12 +145,12 @@ func epochJump() wire.Epoch { return 1<<20 + wire.Epoch(rand.Uint32N(1<<24)) }
 
 // standaloneHistory returns a new random epoch history for a standalone server that starts from imported data. It
 // distinguishes the server's log from that of the source ensemble, which may go on to use the same zxids.
-func standaloneHistory(cfg *config.Config, epoch wire.Epoch) peermsg.History {
+func standaloneHistory(cfg *config.Config, epoch wire.Epoch) peermsg.EpochHistory {
 	if cfg.Ensemble() {
 		return nil // ensemble members may all import the same data, so their histories must not differ
 	}
 	number := rand.Uint64()
-	return peermsg.History{{First: 0, Number: number}, {First: epoch, Number: number}}
+	return peermsg.EpochHistory{{First: 0, Number: number}, {First: epoch, Number: number}}
 }
 
 // initialPosition returns the zxid, accepted epoch and current epoch with which a server starts from imported data. A
@@ -183,7 +183,7 @@ func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("newer snapshots are incomplete; used an older one and the transaction logs after it")
 	}
 	if f.TornLog != "" {
-		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornAt).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
+		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
 		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("there is a snapshot but no transaction log; if the old server had its logs in another directory, stop this server, move its data away and set dataLogDir to that directory")
@@ -191,11 +191,11 @@ func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 	if f.RemovedEphemerals > 0 {
 		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
 	}
-	if f.FirstMismatch != 0 {
-		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstMismatch).Msg("digest mismatch with ZooKeeper's log after this transaction: compare the two trees before you remove the old data")
+	if f.FirstDigestMismatch != 0 {
+		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstDigestMismatch).Msg("digest mismatch with ZooKeeper's log after this transaction: compare the two trees before you remove the old data")
 	}
-	if len(f.WithoutACL) > 0 {
-		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.WithoutACL)).Str("first", f.WithoutACL[0]).Msg("the ACLs of these znodes are missing from ZooKeeper's files; only a super user can access them")
+	if len(f.PathsWithoutACL) > 0 {
+		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.PathsWithoutACL)).Str("first", f.PathsWithoutACL[0]).Msg("the ACLs of these znodes are missing from ZooKeeper's files; only a super user can access them")
 	}
 }
 

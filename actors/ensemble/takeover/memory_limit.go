@@ -17,9 +17,11 @@ const (
 	recheckFraction = 8
 )
 
-// LimitByMemory wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process
+// NewMemoryLimitedReader wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process
 // would be killed for lack of memory. The size of a compressed snapshot does not reveal that in advance.
-func LimitByMemory(in io.Reader) io.Reader { return &bounded{in: in, freeMemory: memory.Headroom} }
+func NewMemoryLimitedReader(in io.Reader) io.Reader {
+	return &bounded{in: in, freeMemory: memory.Headroom}
+}
 
 type bounded struct {
 	in         io.Reader

@@ -23,9 +23,9 @@ const (
 // RestoredTree is a tree that was rebuilt from a backup.
 type RestoredTree struct {
 	*znode.Restorer
-	Zxid           wire.Zxid  // the last record in the tree
-	NewestSeenZxid wire.Zxid  // the latest zxid that any client may have seen
-	AcceptedEpoch  wire.Epoch // at least the highest accepted epoch of any server
+	Zxid              wire.Zxid  // the last record in the tree
+	MaxClientSeenZxid wire.Zxid  // the latest zxid that any client may have seen
+	AcceptedEpoch     wire.Epoch // at least the highest accepted epoch of any server
 	// Membership is the initial membership of a restored member, and MembershipVersion is its version. It is "" if the
 	// membership comes from the configuration.
 	Membership        string
@@ -36,11 +36,11 @@ type RestoredTree struct {
 // finish prepares the tree for serving. All servers that restore the same backup get the same tree. It closes all
 // sessions: their clients may hold locks or have seen data that the backup lacks, and session expiry tells them so.
 func (r *RestoredTree) finish(cfg *config.Config) (t *znode.Tree, current wire.Epoch) {
-	r.EndSessions()
+	r.CloseAllSessions()
 	r.OpenSession(dummySession, dummySessionTimeout)
 	var zxid wire.Zxid
 	zxid, r.AcceptedEpoch, current = initialPosition(cfg, r.Zxid, max(r.AcceptedEpoch, r.Zxid.Epoch()), r.Zxid.Epoch())
-	version := max(r.NewestSeenZxid, r.MembershipVersion) + 1
+	version := max(r.MaxClientSeenZxid, r.MembershipVersion) + 1
 	t = r.Tree(zxid, fmt.Appendf(nil, "version=%x", uint64(version)))
 	if r.Membership != "" && cfg.Ensemble() {
 		t.SetMembership(r.Membership, version, r.Time.UnixMilli())

@@ -18,7 +18,7 @@ import (
 func StreamSnapshot(to io.Writer, e *snapshot.Export) error {
 	c := &zookeeper.SnapshotContent{Zxid: e.Zxid(), Sessions: make(map[wire.SessionID]int32)}
 	none := func(string, []byte) error { return nil }
-	err := e.Each(none, func(id int64, value []byte) error {
+	err := e.ForEachEntry(none, func(id int64, value []byte) error {
 		s, err := schema.UnpackSession(value)
 		if err == nil {
 			c.Sessions[wire.SessionID(id)] = s.Timeout
@@ -29,17 +29,17 @@ func StreamSnapshot(to io.Writer, e *snapshot.Export) error {
 		return err
 	}
 	var unread error
-	c.Nodes = streamed(e, &unread)
+	c.Nodes = snapshotZnodes(e, &unread)
 	if err := zookeeper.WriteSnapshot(to, c); err != nil {
 		return err
 	}
 	return unread
 }
 
-// streamed iterates over all znodes of an exported checkpoint, in byte order of their paths. It adds the built-in
+// snapshotZnodes iterates over all znodes of an exported checkpoint, in byte order of their paths. It adds the built-in
 // znodes, which a checkpoint contains only if they have changed. Equal ACLs share one pointer, even across iterations.
 // A read error is stored in the second argument.
-func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode] {
+func snapshotZnodes(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode] {
 	lists := make(map[string]*[]wire.ACL)
 	var last *[]wire.ACL
 	return func(yield func(string, *schema.Znode) bool) {
@@ -75,7 +75,7 @@ func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode
 			}
 			return nil
 		}
-		err := e.Each(func(path string, value []byte) error {
+		err := e.ForEachEntry(func(path string, value []byte) error {
 			z, err := schema.UnpackZnode(value)
 			if err != nil {
 				return fmt.Errorf("%s: %w", path, err)

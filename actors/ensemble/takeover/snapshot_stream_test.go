@@ -34,7 +34,7 @@ func TestStream_EmptyTreeHasBuiltInZnodes(t *testing.T) {
 	}
 	r := znode.NewRestorer(zookeeper.SessionPassword)
 	found, err := zookeeper.ReadSnapshot(&to, r)
-	if err != nil || !found.Exact {
+	if err != nil || !found.ConsistentAtZxid {
 		t.Fatalf("ReadSnapshot = %+v, %v; want an exact snapshot", found, err)
 	}
 	if got, want := r.TreeAt(0).Digest(), znode.New().Digest(); got != want {

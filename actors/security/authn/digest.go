@@ -14,8 +14,8 @@ import (
 type digest struct{}
 
 // Authenticate accepts any password: a wrong one yields an identity that matches no ACL.
-func (digest) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Verdict) {
-	if credentials == nil || s.NoDigest {
+func (digest) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Outcome) {
+	if credentials == nil || s.DigestDisabled {
 		return nil, Failed
 	}
 	id := s.hash(string([]rune(string(credentials)))) // this replaces bytes that are not UTF-8, as Java does

@@ -9,7 +9,7 @@ import (
 // ensemble is the scheme by which a client verifies that it has reached the intended ensemble. It grants no identity.
 type ensemble struct{ none }
 
-func (ensemble) Authenticate(s *Settings, name []byte) ([]wire.ID, Verdict) {
+func (ensemble) Authenticate(s *Settings, name []byte) ([]wire.ID, Outcome) {
 	switch {
 	case !s.EnsembleSchemeEnabled && len(s.EnsembleNames) == 0:
 		return nil, Failed

@@ -12,7 +12,7 @@ import (
 type ip struct{ none }
 
 // Authenticate adds no identity: the address is already known from the connection.
-func (ip) Authenticate(*Settings, []byte) ([]wire.ID, Verdict) { return nil, Authenticated }
+func (ip) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Authenticated }
 
 func (ip) IsValidID(id string) bool {
 	_, ok := parseRange(id)

@@ -9,7 +9,7 @@ import "troupe/wire"
 // Scheme is an authentication scheme, like ZooKeeper's AuthenticationProvider.
 type Scheme interface {
 	// Authenticate returns the identities for the credentials of an auth request.
-	Authenticate(s *Settings, credentials []byte) ([]wire.ID, Verdict)
+	Authenticate(s *Settings, credentials []byte) ([]wire.ID, Outcome)
 	// IsValidID reports whether an id has the form that an ACL may name.
 	IsValidID(id string) bool
 	// Matches reports whether the id in an ACL entry applies to a client with the given authenticated id.
@@ -33,7 +33,7 @@ func UserName(id wire.ID) string { return LookupScheme(id.Scheme).UserName(id.ID
 
 // Settings configure the authentication schemes.
 type Settings struct {
-	NoDigest              bool     // the scheme digest is not supported
+	DigestDisabled        bool     // the scheme digest is not supported
 	SuperDigest           string   // user:hash of the super user, who may do everything; "": there is none
 	OldSuperDigest        string   // accepted besides SuperDigest during a rotation
 	DigestAlg             string   // SHA1, SHA-256 or SHA3-256
@@ -42,16 +42,16 @@ type Settings struct {
 }
 
 // Authenticate returns the identities that a client proves with a scheme's credentials.
-func (s *Settings) Authenticate(scheme string, credentials []byte) ([]wire.ID, Verdict) {
+func (s *Settings) Authenticate(scheme string, credentials []byte) ([]wire.ID, Outcome) {
 	return LookupScheme(scheme).Authenticate(s, credentials)
 }
 
-// Verdict is the result of an attempt to authenticate.
-type Verdict int
+// Outcome is the result of an attempt to authenticate.
+type Outcome int
 
 // The outcomes of an authentication.
 const (
-	Authenticated Verdict = iota
+	Authenticated Outcome = iota
 	Failed                // the client gets an error, and the connection is closed
 	Disconnect            // the connection is closed without an answer
 )
@@ -59,7 +59,7 @@ const (
 // none is the scheme that rejects everything. Other schemes embed it for default behaviour.
 type none struct{}
 
-func (none) Authenticate(*Settings, []byte) ([]wire.ID, Verdict) { return nil, Failed }
+func (none) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Failed }
 func (none) IsValidID(string) bool                               { return false }
 func (none) Matches(_, _ string) bool                            { return false }
 func (none) UserName(id string) string                           { return id }

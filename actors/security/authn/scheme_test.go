@@ -36,7 +36,7 @@ func TestAuthenticate_ReturnsVerdictPerScheme(t *testing.T) {
 		a       *Settings
 		scheme  string
 		auth    []byte
-		verdict Verdict
+		verdict Outcome
 		ids     int
 	}{
 		{&plain, "digest", nil, Failed, 0}, {&plain, "digest", []byte{}, Authenticated, 1},
@@ -46,7 +46,7 @@ func TestAuthenticate_ReturnsVerdictPerScheme(t *testing.T) {
 		{&plain, "", nil, Failed, 0}, {&plain, "Digest", []byte("a:b"), Failed, 0}, {&plain, "ensemble", []byte("one"), Failed, 0},
 		{&plain, "digest", []byte("super:test"), Authenticated, 1},
 		{&full, "digest", []byte("super:test"), Authenticated, 2}, {&full, "digest", []byte("super:other"), Authenticated, 1},
-		{&Settings{NoDigest: true}, "digest", []byte("a:b"), Failed, 0},
+		{&Settings{DigestDisabled: true}, "digest", []byte("a:b"), Failed, 0},
 		{&full, "ensemble", []byte("two"), Authenticated, 0}, {&full, "ensemble", nil, Authenticated, 0},
 		{&full, "ensemble", []byte("three"), Disconnect, 0},
 		{&Settings{EnsembleSchemeEnabled: true}, "ensemble", []byte("any"), Authenticated, 0},

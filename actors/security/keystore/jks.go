@@ -52,9 +52,9 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 	return keys, nil
 }
 
-// jksAuthorities returns the certificates of a JKS store that Java trusts: the trusted entries, and the leaf
+// jksTrustedCertificates returns the certificates of a JKS store that Java trusts: the trusted entries, and the leaf
 // certificate of each private key.
-func jksAuthorities(data []byte, password string) ([]*x509.Certificate, error) {
+func jksTrustedCertificates(data []byte, password string) ([]*x509.Certificate, error) {
 	store, err := openJKS(data, password)
 	if err != nil {
 		return nil, err

@@ -40,9 +40,9 @@ func ReadCACertificates(data []byte, password string) ([]*x509.Certificate, erro
 	case isPEM:
 		list, err = pemCertificates(data)
 	case isJKS:
-		list, err = jksAuthorities(data, password)
+		list, err = jksTrustedCertificates(data, password)
 	case isPKCS12:
-		list, err = pkcs12Authorities(data, password)
+		list, err = pkcs12TrustedCertificates(data, password)
 	default:
 		return nil, errUnknown
 	}

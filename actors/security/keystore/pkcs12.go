@@ -26,9 +26,9 @@ func pkcs12Keys(data []byte, password string) ([]tls.Certificate, error) {
 	return s.pairs()
 }
 
-// pkcs12Authorities returns the certificates of a PKCS12 store that Java trusts: those marked as trusted, and the leaf
+// pkcs12TrustedCertificates returns the certificates of a PKCS12 store that Java trusts: those marked as trusted, and the leaf
 // certificate of each private key.
-func pkcs12Authorities(data []byte, password string) ([]*x509.Certificate, error) {
+func pkcs12TrustedCertificates(data []byte, password string) ([]*x509.Certificate, error) {
 	list, err := pkcs12.DecodeTrustStore(data, password)
 	if err == nil {
 		return list, nil

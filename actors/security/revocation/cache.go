@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	fresh = time.Minute     // cache lifetime of a result
-	retry = 5 * time.Second // cache lifetime of a failure
+	fresh      = time.Minute     // cache lifetime of a result
+	failureTTL = 5 * time.Second // cache lifetime of a failure
 
 	mostAnswers = 10_000
 	mostLists   = 100
@@ -20,9 +20,9 @@ type cache[T any] struct {
 	capacity int // maximum number of entries
 	now      func() time.Time
 
-	mu    sync.Mutex
-	known map[string]*entry[T]
-	asked map[string]*entry[T] // lookups in flight
+	mu       sync.Mutex
+	entries  map[string]*entry[T]
+	inFlight map[string]*entry[T] // lookups in flight
 }
 
 // entry is a cached result. It is immutable once ready is closed.
@@ -36,7 +36,7 @@ type entry[T any] struct {
 }
 
 func newCache[T any](capacity int) *cache[T] {
-	return &cache[T]{capacity: capacity, now: time.Now, known: map[string]*entry[T]{}, asked: map[string]*entry[T]{}}
+	return &cache[T]{capacity: capacity, now: time.Now, entries: map[string]*entry[T]{}, inFlight: map[string]*entry[T]{}}
 }
 
 // get returns the cached value for a key. If the entry is missing or due for a refresh, it calls the lookup function
@@ -44,13 +44,13 @@ func newCache[T any](capacity int) *cache[T] {
 // it as stale.
 func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (T, time.Time, error)) (value T, old bool, err error) {
 	m.mu.Lock()
-	e := m.asked[question]
-	if last := m.known[question]; e == nil && last != nil && last.fresh(m.now()) {
+	e := m.inFlight[question]
+	if last := m.entries[question]; e == nil && last != nil && last.fresh(m.now()) {
 		e = last
 	}
 	if e == nil {
 		e = &entry[T]{ready: make(chan struct{})}
-		m.asked[question] = e
+		m.inFlight[question] = e
 		go m.find(question, e, find)
 	}
 	m.mu.Unlock()
@@ -64,14 +64,14 @@ func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (
 
 func (e *entry[T]) fresh(now time.Time) bool {
 	if e.err != nil {
-		return now.Sub(e.since) < retry
+		return now.Sub(e.since) < failureTTL
 	}
 	return now.Sub(e.since) < fresh && now.Before(e.until)
 }
 
 func (m *cache[T]) find(question string, e *entry[T], find func(T) (T, time.Time, error)) {
 	m.mu.Lock()
-	last := m.known[question]
+	last := m.entries[question]
 	m.mu.Unlock()
 	var before T
 	if last != nil {
@@ -84,13 +84,13 @@ func (m *cache[T]) find(question string, e *entry[T], find func(T) (T, time.Time
 	if e.err != nil && last != nil && last.err == nil && e.since.Before(last.until) {
 		e.value, e.until, e.err, e.old = last.value, last.until, nil, true
 	}
-	delete(m.asked, question)
-	if _, is := m.known[question]; !is && len(m.known) >= m.capacity {
-		for other := range m.known { // evict an arbitrary entry
-			delete(m.known, other)
+	delete(m.inFlight, question)
+	if _, is := m.entries[question]; !is && len(m.entries) >= m.capacity {
+		for other := range m.entries { // evict an arbitrary entry
+			delete(m.entries, other)
 			break
 		}
 	}
-	m.known[question] = e
+	m.entries[question] = e
 	close(e.ready)
 }

@@ -42,7 +42,7 @@ var scopeExtension = asn1.ObjectIdentifier{2, 5, 29, 28}
 
 // checkCRLs looks a certificate up in the first of its distribution points that is readable and covers it.
 func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate) error {
-	places := onHTTP(cert.CRLDistributionPoints)
+	places := httpURLs(cert.CRLDistributionPoints)
 	if len(places) == 0 {
 		return errors.New("the certificate has no HTTP CRL distribution point")
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// fewRedirects follows up to three redirections.
-func fewRedirects(_ *http.Request, via []*http.Request) error {
+// limitRedirects follows up to three redirections.
+func limitRedirects(_ *http.Request, via []*http.Request) error {
 	const maxRedirects = 3
 	if len(via) > maxRedirects {
 		return errors.New("too many redirections")
@@ -47,8 +47,8 @@ func (c *Checker) fetch(q *http.Request, limit int64, wait time.Duration) ([]byt
 	return data, answer.Header, nil
 }
 
-// onHTTP returns the addresses that are http or https URLs.
-func onHTTP(addresses []string) (urls []string) {
+// httpURLs returns the addresses that are http or https URLs.
+func httpURLs(addresses []string) (urls []string) {
 	for _, a := range addresses {
 		if u, err := url.Parse(a); err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" {
 			urls = append(urls, a)

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/crypto/ocsp"
 )
 
-// maxAnswer is the maximum size of an OCSP response, in bytes.
-const maxAnswer = 64 << 10
+// maxOCSPResponse is the maximum size of an OCSP response, in bytes.
+const maxOCSPResponse = 64 << 10
 
 // answer is a verified OCSP response.
 type answer struct {
@@ -28,7 +28,7 @@ var errStale = errors.New("the OCSP responder no longer answers")
 
 // checkOCSP queries a certificate's OCSP responders. The status "unknown" is a response too, and replaces a cached one.
 func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate) error {
-	responders := onHTTP(cert.OCSPServer)
+	responders := httpURLs(cert.OCSPServer)
 	if len(responders) == 0 {
 		return errors.New("the certificate names no OCSP responder")
 	}
@@ -75,7 +75,7 @@ func (c *Checker) askOne(responder string, cert, issuer *x509.Certificate) (a an
 		return a, until, err
 	}
 	q.Header.Set("Content-Type", "application/ocsp-request")
-	data, _, err := c.fetch(q, maxAnswer, ocspTimeout)
+	data, _, err := c.fetch(q, maxOCSPResponse, ocspTimeout)
 	if err != nil {
 		return a, until, err
 	}

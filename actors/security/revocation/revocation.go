@@ -44,7 +44,7 @@ func New(m Methods) *Checker {
 	if m == (Methods{}) {
 		return nil
 	}
-	return &Checker{methods: m, client: &http.Client{CheckRedirect: fewRedirects},
+	return &Checker{methods: m, client: &http.Client{CheckRedirect: limitRedirects},
 		lists: newCache[*revocationList](mostLists), answers: newCache[answer](mostAnswers)}
 }
 
@@ -68,15 +68,15 @@ func (c *Checker) CheckAnyChain(ctx context.Context, chains [][]*x509.Certificat
 
 func (c *Checker) check(ctx context.Context, chain []*x509.Certificate) error {
 	for i := 0; i+1 < len(chain); i++ {
-		if err := c.one(ctx, chain[i], chain[i+1]); err != nil {
+		if err := c.checkCertificate(ctx, chain[i], chain[i+1]); err != nil {
 			return fmt.Errorf("certificate %s: %w", number(chain[i].SerialNumber), err)
 		}
 	}
 	return nil
 }
 
-// one checks the revocation status of a single certificate: by OCSP first, if that is enabled, and then by CRL.
-func (c *Checker) one(ctx context.Context, cert, issuer *x509.Certificate) error {
+// checkCertificate checks the revocation status of a single certificate: by OCSP first, if that is enabled, and then by CRL.
+func (c *Checker) checkCertificate(ctx context.Context, cert, issuer *x509.Certificate) error {
 	var unknown []error
 	if c.methods.OCSP {
 		err := c.checkOCSP(ctx, cert, issuer)

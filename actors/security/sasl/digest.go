@@ -23,7 +23,7 @@ const maxToken = 4096
 // NewDigestServer starts the server side of DIGEST-MD5 (RFC 2831). password returns a user's password, and whether the
 // user exists.
 func NewDigestServer(password func(user string) (Password, bool)) Server {
-	return NewRotatingDigestServer(onePassword(password))
+	return NewMultiPasswordDigestServer(onePassword(password))
 }
 
 func onePassword(password func(user string) (Password, bool)) func(user string) []Password {
@@ -35,8 +35,8 @@ func onePassword(password func(user string) (Password, bool)) func(user string) 
 	}
 }
 
-// NewRotatingDigestServer is like NewDigestServer, for users who may have several passwords. An unknown user has none.
-func NewRotatingDigestServer(passwords func(user string) []Password) Server {
+// NewMultiPasswordDigestServer is like NewDigestServer, for users who may have several passwords. An unknown user has none.
+func NewMultiPasswordDigestServer(passwords func(user string) []Password) Server {
 	return &digestServer{passwords: passwords}
 }
 

@@ -57,7 +57,7 @@ func altText(n asn1.RawValue) (string, error) {
 		if !ok {
 			return "", errors.New("an alternative name is not a valid IP address")
 		}
-		return JavaAddress(a.Unmap()), nil
+		return FormatIPLikeJava(a.Unmap()), nil
 	case altObject:
 		var id asn1.ObjectIdentifier
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))

@@ -124,7 +124,7 @@ func TestVerifyAddress_HungDNSEndsWithHandshakeTimeout(t *testing.T) {
 	late, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	leaf := certtest.NewCA(t, "ca").Issue(t, certtest.NamedTemplate("one", "client.example.com")).Certificate
-	passed := wait.Clock(t)
+	passed := wait.Stopwatch(t)
 	if policy.verifyAddress(late, leaf, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) == nil {
 		t.Error("verifyAddress succeeded although the DNS lookup hung")
 	}

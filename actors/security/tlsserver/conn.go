@@ -40,13 +40,13 @@ func (c *Conn) Socket() net.Conn { return c.transport.Conn }
 // Read reads the data that has arrived, from several records if they came together.
 func (c *Conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.transport.present = true
+	c.transport.nonBlocking = true
 	for err == nil && n < len(b) {
 		var more int
 		more, err = c.Conn.Read(b[n:])
 		n += more
 	}
-	c.transport.present = false
+	c.transport.nonBlocking = false
 	c.more = n == len(b)
 	if errors.Is(err, errWouldBlock) {
 		err = nil
@@ -55,7 +55,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 }
 
 // HasNoBufferedData reports whether all received data has been read.
-func (c *Conn) HasNoBufferedData() bool { return !c.more && c.transport.quiet() }
+func (c *Conn) HasNoBufferedData() bool { return !c.more && c.transport.isDrained() }
 
 // WaitReadable waits until there is data to read. It needs no buffer meanwhile.
 func (c *Conn) WaitReadable() error {
@@ -74,8 +74,8 @@ func (c *Conn) Encrypt(b []byte, pass func([]byte) error) error {
 	return c.transport.release(pass)
 }
 
-// SetWriting records whether a write is in progress or incomplete, in which case Close sends no close_notify.
-func (c *Conn) SetWriting(is bool) { c.busy.Store(is) }
+// SetWriteInProgress records whether a write is in progress or incomplete, in which case Close sends no close_notify.
+func (c *Conn) SetWriteInProgress(is bool) { c.busy.Store(is) }
 
 // Close closes the connection. It sends close_notify if that does not block.
 func (c *Conn) Close() error {
@@ -87,15 +87,15 @@ func (c *Conn) Close() error {
 }
 
 // errWouldBlock is returned by a non-blocking read without data. It is temporary, so the TLS connection stays usable.
-var errWouldBlock = nothing{}
+var errWouldBlock = wouldBlockError{}
 
-type nothing struct{}
+type wouldBlockError struct{}
 
-func (nothing) Error() string   { return "nothing to read yet" }
-func (nothing) Timeout() bool   { return true }
-func (nothing) Temporary() bool { return true }
+func (wouldBlockError) Error() string   { return "nothing to read yet" }
+func (wouldBlockError) Timeout() bool   { return true }
+func (wouldBlockError) Temporary() bool { return true }
 
-var _ net.Error = nothing{}
+var _ net.Error = wouldBlockError{}
 
 // handshakeRecord is the first byte that a client with TLS sends.
 const handshakeRecord = 0x16

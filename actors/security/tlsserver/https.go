@@ -18,9 +18,9 @@ import (
 	"troupe/wire"
 )
 
-// handshakeTime is how long an HTTPS client may take to start its TLS handshake. The whole handshake may take twice as
+// httpsDetectTimeout is how long an HTTPS client may take to start its TLS handshake. The whole handshake may take twice as
 // long.
-const handshakeTime = 5 * time.Second
+const httpsDetectTimeout = 5 * time.Second
 
 // AdminTLS has the admin server's TLS configuration, and verifies its callers' certificates.
 type AdminTLS struct {
@@ -35,7 +35,7 @@ type AdminTLS struct {
 // clients are the client port's settings, nil without TLS. If that port accepts certificates, callers may present the
 // same ones here.
 func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, error) {
-	s := Settings{KeyStore: h.KeyStore, TrustStore: h.TrustStore, Reload: h.Reload, ClientAuth: tls.NoClientCert, DetectTimeout: handshakeTime,
+	s := Settings{KeyStore: h.KeyStore, TrustStore: h.TrustStore, Reload: h.Reload, ClientAuth: tls.NoClientCert, DetectTimeout: httpsDetectTimeout,
 		Protocols: [2]uint16{tls.VersionTLS12, tls.VersionTLS13}}
 	if h.NeedCert {
 		s.ClientAuth = tls.RequireAndVerifyClientCert
@@ -70,7 +70,7 @@ func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remot
 	case o == nil || len(cs.PeerCertificates) == 0:
 		return nil, false
 	case o.clients == nil: // the handshake has already verified the certificate
-		return []wire.ID{{Scheme: "x509", ID: Subject(cs.PeerCertificates[0])}}, o.need
+		return []wire.ID{{Scheme: "x509", ID: FormatSubject(cs.PeerCertificates[0])}}, o.need
 	case o.clients.verify(ctx, cs, o.clients.own.Current(), remote) != nil:
 		return nil, o.need
 	}

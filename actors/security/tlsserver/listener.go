@@ -27,7 +27,7 @@ const (
 type Listener struct {
 	net.Listener
 	policy  *Policy
-	both    bool // port unification: accept plaintext clients, too
+	unified bool // port unification: accept plaintext clients, too
 	log     *disconnects.Log
 	counts  *metrics.Traffic
 	pending *pending
@@ -44,7 +44,7 @@ type accepted struct {
 // Listen wraps ln in a TLS Listener, whose Close also closes ln. The boolean argument enables port unification, which
 // accepts plaintext clients, too.
 func (t *Policy) Listen(ln net.Listener, both bool, log *disconnects.Log, counts *metrics.Traffic) *Listener {
-	l := &Listener{Listener: ln, policy: t, both: both, log: log, counts: counts, pending: newPending(t.settings.Handshakes),
+	l := &Listener{Listener: ln, policy: t, unified: both, log: log, counts: counts, pending: newPending(t.settings.Handshakes),
 		ready: make(chan accepted), closed: make(chan struct{})}
 	go l.run()
 	return l
@@ -113,7 +113,7 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 		return nil, disconnects.NewError(silent, "waited", settings.DetectTimeout.String())
 	case err != nil:
 		return nil, err // the client has closed the connection, as a port check does
-	case !encrypted && l.both:
+	case !encrypted && l.unified:
 		return tcp, tcp.SetDeadline(time.Time{})
 	case !encrypted:
 		return nil, disconnects.NewError(noTLS)

@@ -290,7 +290,7 @@ func TestListener_EvictedHandshakeStopsWaitingForThePrivateKey(t *testing.T) {
 				_ = c.Close()
 			}
 		}()
-		until("the handshake has requested a signature", func() bool { return key.asked[local] == i+1 })
+		until("the handshake has requested a signature", func() bool { return key.requests[local] == i+1 })
 	}
 	until("the evicted handshakes have left the signing queue", func() bool { return len(key.waiting) <= limit })
 	until("the evicted handshakes are counted", func() bool { return p.counts.HandshakesRefused.Load() == 3*limit })
@@ -303,7 +303,7 @@ func TestListener_EvictedHandshakeStopsWaitingForThePrivateKey(t *testing.T) {
 // more addresses. A waiting address keeps its count.
 func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 	key, waits := newSignQueue(), netip.MustParseAddr("10.0.0.1")
-	key.free, key.waiting, key.asked[waits] = 0, []*turn{{address: waits}}, 7
+	key.free, key.waiting, key.requests[waits] = 0, []*turn{{address: waits}}, 7
 	over, end := context.WithCancel(t.Context())
 	end()
 	address := netip.MustParseAddr("2001:db8::")
@@ -313,8 +313,8 @@ func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 			t.Fatal("a canceled handshake got a slot in the signing queue")
 		}
 	}
-	if len(key.asked) > maxAddresses+1 || key.asked[waits] != 7 {
-		t.Errorf("the queue tracks %d addresses and %d requests of the waiting one, want at most %d and 7", len(key.asked), key.asked[waits], maxAddresses+1)
+	if len(key.requests) > maxAddresses+1 || key.requests[waits] != 7 {
+		t.Errorf("the queue tracks %d addresses and %d requests of the waiting one, want at most %d and 7", len(key.requests), key.requests[waits], maxAddresses+1)
 	}
 }
 

@@ -34,15 +34,15 @@ func Open(s Settings, what string, log zerolog.Logger) (*Policy, error) {
 	if err != nil {
 		return nil, err
 	}
-	own.Register(what, s.Reload, LogReload(log, what))
+	own.Register(what, s.Reload, NewReloadLogger(log, what))
 	t := &Policy{settings: s, own: own, signQueue: newSignQueue(), revoked: revocation.New(s.TrustStore.Revocation), resolver: net.DefaultResolver}
 	t.tls = &tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: tls12Suites(s.Suites),
 		GetConfigForClient: t.forClient, DynamicRecordSizingDisabled: true}
 	return t, nil
 }
 
-// LogReload returns a function that logs the outcome of a certificate reload.
-func LogReload(log zerolog.Logger, what string) func(error) {
+// NewReloadLogger returns a function that logs the outcome of a certificate reload.
+func NewReloadLogger(log zerolog.Logger, what string) func(error) {
 	return func(err error) {
 		if err != nil {
 			log.Error().Str("code", "reload_refused").Err(err).Msg(what + " could not be reloaded; the previous ones stay in use")
@@ -72,7 +72,7 @@ func (t *Policy) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	}
 	refusal := &refusal{}
 	if l, ok := hello.Conn.(*recordConn); ok && c.ClientAuth != tls.NoClientCert {
-		c.KeyLogWriter, l.refusal = refusal, refusal
+		c.KeyLogWriter, l.alerts = refusal, refusal
 	}
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		err := t.verify(hello.Context(), cs, now, hello.Conn.RemoteAddr())
@@ -152,7 +152,7 @@ func (t *Policy) identities(cs tls.ConnectionState) (ids []wire.ID, err error) {
 		name, err = byAltName(leaf, t.settings.AltName)
 	}
 	if t.settings.AltName == nil || err != nil {
-		name = Subject(leaf)
+		name = FormatSubject(leaf)
 	}
 	ids = []wire.ID{{Scheme: "x509", ID: name}}
 	if name != "" && name == t.settings.superUser() {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	recordHeader = 5
-	chunkSize    = 32 << 10  // enough for the longest record, or for many short ones
-	keepSealed   = 256 << 10 // maximum size of a pooled buffer
+	recordHeader    = 5
+	chunkSize       = 32 << 10  // enough for the longest record, or for many short ones
+	maxPooledBuffer = 256 << 10 // maximum size of a pooled buffer
 )
 
 // recordConn is the net.Conn underneath crypto/tls. Read returns at most one TLS record, so that crypto/tls never
@@ -21,12 +21,12 @@ const (
 // handshake, it buffers the ciphertext that crypto/tls writes, for the caller to send.
 type recordConn struct {
 	net.Conn
-	raw        syscall.RawConn
-	in         *[]byte
-	start, end int  // bounds of the unread data in the buffer
-	left       int  // bytes of the current TLS record that crypto/tls has not read yet
-	present    bool // non-blocking mode: Read returns only buffered data
-	refusal    *refusal
+	raw         syscall.RawConn
+	in          *[]byte
+	start, end  int  // bounds of the unread data in the buffer
+	left        int  // bytes of the current TLS record that crypto/tls has not read yet
+	nonBlocking bool // non-blocking mode: Read returns only buffered data
+	alerts      *refusal
 
 	mu      sync.Mutex
 	holding bool    // buffer what crypto/tls writes, instead of sending it
@@ -50,7 +50,7 @@ func newLine(c net.Conn) (*recordConn, error) {
 // Read implements net.Conn for TLS.
 func (l *recordConn) Read(b []byte) (int, error) {
 	for l.left == 0 && l.end-l.start < recordHeader || l.start == l.end {
-		if l.present {
+		if l.nonBlocking {
 			return 0, errWouldBlock
 		}
 		if err := l.fill(); err != nil {
@@ -69,8 +69,8 @@ func (l *recordConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// quiet reports whether TLS has consumed everything that was read from the socket.
-func (l *recordConn) quiet() bool { return l.left == 0 && l.start == l.end }
+// isDrained reports whether TLS has consumed everything that was read from the socket.
+func (l *recordConn) isDrained() bool { return l.left == 0 && l.start == l.end }
 
 func (l *recordConn) letGo() {
 	if l.in != nil {
@@ -135,7 +135,7 @@ func (l *recordConn) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	if !l.holding {
 		l.mu.Unlock()
-		return l.Conn.Write(l.refusal.substitute(b))
+		return l.Conn.Write(l.alerts.substitute(b))
 	}
 	defer l.mu.Unlock()
 	if l.out == nil {
@@ -150,7 +150,7 @@ func (l *recordConn) hold() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holding = true
-	l.refusal = nil // the handshake is over, so forget the TLS secret that was kept for alerts
+	l.alerts = nil // the handshake is over, so forget the TLS secret that was kept for alerts
 }
 
 // release gives the buffered TLS output to the callback, and empties the buffer.
@@ -163,7 +163,7 @@ func (l *recordConn) release(pass func([]byte) error) error {
 		return nil
 	}
 	err := pass(*out)
-	if *out = (*out)[:0]; cap(*out) <= keepSealed {
+	if *out = (*out)[:0]; cap(*out) <= maxPooledBuffer {
 		sealed.Put(out)
 	}
 	return err

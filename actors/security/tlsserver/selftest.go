@@ -13,21 +13,21 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// CheckServer returns why a client with this server's trust store would reject the server's certificate for a host. It
+// VerifyOwnCertificate returns why a client with this server's trust store would reject the server's certificate for a host. It
 // skips revocation checks.
-func CheckServer(ctx context.Context, s Settings, host string) error {
+func VerifyOwnCertificate(ctx context.Context, s Settings, host string) error {
 	own, err := tlsstore.Open(s.KeyStore, s.TrustStore)
 	if err != nil || own.Current().Trust == nil {
 		return err // without a trust store, there is nothing to check the certificate against
 	}
 	now := own.Current()
-	return Handshake(ctx, now.Trust.ClientConfig(&tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1]}, host, nil),
+	return LoopbackHandshake(ctx, now.Trust.ClientConfig(&tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1]}, host, nil),
 		&tls.Config{Certificates: now.Keys, MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: tls12Suites(s.Suites)})
 }
 
-// CheckClient tests a TLS handshake between the given client and a server with the settings s, and returns its error.
+// TestClientHandshake tests a TLS handshake between the given client and a server with the settings s, and returns its error.
 // It skips the revocation and address checks.
-func CheckClient(ctx context.Context, s Settings, client *tls.Config) error {
+func TestClientHandshake(ctx context.Context, s Settings, client *tls.Config) error {
 	s.ClientNames, s.TrustStore.Revocation, s.Reload = false, revocation.Methods{}, false
 	policy, err := Open(s, "", zerolog.Nop())
 	if err != nil {
@@ -36,11 +36,11 @@ func CheckClient(ctx context.Context, s Settings, client *tls.Config) error {
 	if own := client.Certificates; len(own) > 0 { // always present it: a client withholds a certificate of an unknown CA, which hides the cause
 		client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &own[0], nil }
 	}
-	return Handshake(ctx, client, policy.tls)
+	return LoopbackHandshake(ctx, client, policy.tls)
 }
 
-// Handshake runs an in-process TLS handshake, and returns the error of the side that rejects the other.
-func Handshake(ctx context.Context, client, server *tls.Config) error {
+// LoopbackHandshake runs an in-process TLS handshake, and returns the error of the side that rejects the other.
+func LoopbackHandshake(ctx context.Context, client, server *tls.Config) error {
 	ln, err := net.Listen("tcp", "127.0.0.1:0") // not net.Pipe: it is unbuffered, and both sides may write at once
 	if err != nil {
 		return err

@@ -60,8 +60,8 @@ type AltName struct {
 	Group          int
 }
 
-// JavaAddress formats an IP address as Java does, without the "::" abbreviation in IPv6.
-func JavaAddress(addr netip.Addr) string {
+// FormatIPLikeJava formats an IP address as Java does, without the "::" abbreviation in IPv6.
+func FormatIPLikeJava(addr netip.Addr) string {
 	if !addr.Is6() {
 		return addr.String()
 	}

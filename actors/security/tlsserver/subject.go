@@ -22,8 +22,8 @@ type attribute struct {
 
 type attributeSET []attribute
 
-// Subject returns the subject of a certificate in the form that Java uses (RFC 2253), as it is in ACLs.
-func Subject(c *x509.Certificate) string {
+// FormatSubject returns the subject of a certificate in the form that Java uses (RFC 2253), as it is in ACLs.
+func FormatSubject(c *x509.Certificate) string {
 	name, err := nameText(c.RawSubject)
 	if err != nil {
 		return c.Subject.String() // fallback that should not occur, since the certificate has been parsed before

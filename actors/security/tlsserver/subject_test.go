@@ -26,7 +26,7 @@ func TestSubject_MatchesJava(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := Subject(c); got != want {
+		if got := FormatSubject(c); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		n++

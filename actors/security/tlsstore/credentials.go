@@ -12,20 +12,20 @@ import (
 	"troupe/actors/security/trust"
 )
 
-// rereadEvery is the shortest time between two checks whether the files have changed.
-const rereadEvery = time.Second
+// reloadCheckInterval is the shortest time between two checks whether the files have changed.
+const reloadCheckInterval = time.Second
 
 // Credentials are a key store and a trust store, loaded and optionally reloaded. They are safe for concurrent use.
 type Credentials struct {
 	key, trust Store
 	onReread   func(error)
-	follows    bool // Current reads the files again when they have changed
+	autoReload bool // Current reads the files again when they have changed
 
-	mu      sync.Mutex
-	checked time.Time   // when the files were last checked for changes
-	states  []fileState // size and modification time of the files when they were read
-	current KeyMaterial
-	refused error // why the last reload failed
+	mu        sync.Mutex
+	checked   time.Time   // when the files were last checked for changes
+	states    []fileState // size and modification time of the files when they were read
+	current   KeyMaterial
+	reloadErr error // why the last reload failed
 }
 
 // KeyMaterial is the content of a key store and a trust store.
@@ -53,14 +53,14 @@ func Open(key, trust Store) (*Credentials, error) {
 // ReloadOnChange makes Credentials read the files again when they have changed. If that fails, the earlier keys and
 // certificates stay in use. onReread is called each time, with the error or nil.
 func (c *Credentials) ReloadOnChange(onReread func(error)) {
-	c.onReread, c.follows, c.checked = onReread, true, time.Now()
+	c.onReread, c.autoReload, c.checked = onReread, true, time.Now()
 }
 
 // Register adds the credentials to the server's InUse registry under a name, for expiry monitoring and reloads on
 // request. If follow is true, they are also reloaded when their files change, as with ReloadOnChange.
 func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 	c.ReloadOnChange(onReread)
-	if c.follows = follow; c.key.InUse != nil {
+	if c.autoReload = follow; c.key.InUse != nil {
 		c.key.InUse.add(what+" "+c.key.Path+" "+c.trust.Path, c)
 	}
 }
@@ -69,7 +69,7 @@ func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 func (c *Credentials) Current() KeyMaterial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now := time.Now(); c.follows && now.Sub(c.checked) >= rereadEvery {
+	if now := time.Now(); c.autoReload && now.Sub(c.checked) >= reloadCheckInterval {
 		c.checked = now
 		c.refresh()
 	}
@@ -85,7 +85,7 @@ func (c *Credentials) refresh() {
 	if err == nil {
 		c.current = next
 	}
-	c.states, c.refused = states, err
+	c.states, c.reloadErr = states, err
 	c.onReread(err)
 }
 

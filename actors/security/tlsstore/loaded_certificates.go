@@ -72,8 +72,8 @@ func (u *InUse) LoadedCertificates() (certificates []Certificate, refused error)
 			add(one, c.trust.Path, true)
 		}
 		c.mu.Lock()
-		if c.refused != nil && (refused == nil || !strings.Contains(refused.Error(), c.refused.Error())) {
-			refused = errors.Join(refused, c.refused)
+		if c.reloadErr != nil && (refused == nil || !strings.Contains(refused.Error(), c.reloadErr.Error())) {
+			refused = errors.Join(refused, c.reloadErr)
 		}
 		c.mu.Unlock()
 	}

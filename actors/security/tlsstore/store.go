@@ -136,7 +136,7 @@ func ReadPEM(path string) ([]byte, error) {
 
 // readStore reads a file with keys or certificates.
 func readStore(path string) ([]byte, error) {
-	data, err := properties.ReadPrefix(path, maxStore+1)
+	data, err := properties.ReadFilePrefix(path, maxStore+1)
 	if len(data) > maxStore {
 		return nil, errors.New("larger than 16 MiB, the limit for a key store or trust store")
 	}

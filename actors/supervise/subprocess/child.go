@@ -19,17 +19,17 @@ type Child struct {
 // Spawn starts a command and reaps it when it ends. cmd.Stdout and cmd.Stderr may be any io.Writer. Do not
 // use cmd.StdoutPipe or cmd.StderrPipe, which lose output here. cmd.Stdin must be an *os.File or nil: the
 // child counts as running until any other reader has ended.
-func Spawn(cmd *exec.Cmd) (*Child, error) { return SpawnFrom(nil, cmd) }
+func Spawn(cmd *exec.Cmd) (*Child, error) { return SpawnWithThreadSetup(nil, cmd) }
 
-// SpawnFrom is like Spawn, but first calls enter on the thread that starts the process, for example to enter a
+// SpawnWithThreadSetup is like Spawn, but first calls enter on the thread that starts the process, for example to enter a
 // namespace.
-func SpawnFrom(enter func() error, cmd *exec.Cmd) (*Child, error) {
+func SpawnWithThreadSetup(enter func() error, cmd *exec.Cmd) (*Child, error) {
 	dieWithParent(cmd)
 	c := &Child{cmd: cmd, exited: make(chan struct{})}
 	started := make(chan error, 1)
 	// The kernel sends Pdeathsig when the thread that started the child exits, not when the process does. That thread
 	// is therefore kept until the child has exited.
-	thread.GoLocked(func() {
+	thread.GoOnLockedThread(func() {
 		var err error
 		if enter == nil {
 			defer runtime.UnlockOSThread() // the thread was not modified, so the runtime may reuse it

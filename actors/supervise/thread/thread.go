@@ -4,9 +4,9 @@ package thread
 
 import "runtime"
 
-// GoLocked runs a function in a new goroutine that is locked to an OS thread. The thread exits when the function
+// GoOnLockedThread runs a function in a new goroutine that is locked to an OS thread. The thread exits when the function
 // returns, unless the function has unlocked it.
-func GoLocked(do func()) { start(do, make(chan struct{})) }
+func GoOnLockedThread(do func()) { start(do, make(chan struct{})) }
 
 // start runs a function in a goroutine that is locked to an OS thread other than the main thread. It closes the channel
 // once the goroutine has such a thread.
@@ -27,9 +27,9 @@ func start(do func(), placed chan struct{}) {
 	}()
 }
 
-// RunLocked is like GoLocked, but waits for the function and returns its error.
-func RunLocked(do func() error) error {
+// RunOnLockedThread is like GoOnLockedThread, but waits for the function and returns its error.
+func RunOnLockedThread(do func() error) error {
 	done := make(chan error)
-	GoLocked(func() { done <- do() })
+	GoOnLockedThread(func() { done <- do() })
 	return <-done
 }

@@ -15,7 +15,7 @@ import (
 func TestRunLocked_OSThreadExitsAfterwards(t *testing.T) {
 	var threads []int
 	for range 2000 {
-		err := RunLocked(func() error {
+		err := RunOnLockedThread(func() error {
 			threads = append(threads, syscall.Gettid())
 			return fs.ErrExist
 		})

@@ -29,9 +29,9 @@ func (e *Error) Error() string { return string(e.Reason) }
 
 const (
 	interval = time.Minute
-	// maxKept limits the (address, reason) pairs that are tracked per minute. Further addresses share one line per
+	// maxTracked limits the (address, reason) pairs that are tracked per minute. Further addresses share one line per
 	// reason, so that a flood cannot fill memory or disk.
-	maxKept = 1000
+	maxTracked = 1000
 )
 
 // Log is the rate-limited logger. It is safe for concurrent use.
@@ -40,13 +40,13 @@ type Log struct {
 	interval time.Duration
 	max      int
 
-	mu     sync.Mutex
-	kept   map[key]*tally
-	closed bool
+	mu      sync.Mutex
+	tracked map[key]*tally
+	closed  bool
 }
 
 // key identifies the events that share one log line per interval: an address and a reason. The zero address collects
-// the addresses beyond maxKept.
+// the addresses beyond maxTracked.
 type key struct {
 	address netip.Addr
 	reason  Reason
@@ -67,7 +67,7 @@ type event struct {
 
 // New returns a Log that writes to a logger.
 func New(log zerolog.Logger) *Log {
-	return &Log{log: log, interval: interval, max: maxKept, kept: make(map[key]*tally)}
+	return &Log{log: log, interval: interval, max: maxTracked, tracked: make(map[key]*tally)}
 }
 
 // Add records a refused or closed connection; client is zero if unknown. It is logged at once, or counted in the next
@@ -87,17 +87,17 @@ func (l *Log) count(k key, now event) bool {
 	if l.closed {
 		return true // after Close, log at once: the server is stopping, and few events follow
 	}
-	t := l.kept[k]
-	if t == nil && len(l.kept) >= l.max {
+	t := l.tracked[k]
+	if t == nil && len(l.tracked) >= l.max {
 		k.address = netip.Addr{}
-		t = l.kept[k]
+		t = l.tracked[k]
 	}
 	if t != nil {
 		t.count++
 		t.last = now
 		return false
 	}
-	l.kept[k] = &tally{expiry: time.AfterFunc(l.interval, func() { l.expire(k) })}
+	l.tracked[k] = &tally{expiry: time.AfterFunc(l.interval, func() { l.expire(k) })}
 	return true
 }
 
@@ -105,7 +105,7 @@ func (l *Log) count(k key, now event) bool {
 // the key.
 func (l *Log) expire(k key) {
 	l.mu.Lock()
-	t := l.kept[k]
+	t := l.tracked[k]
 	if t == nil {
 		l.mu.Unlock()
 		return
@@ -114,7 +114,7 @@ func (l *Log) expire(k key) {
 	if t.count, t.last = 0, (event{}); count > 0 {
 		t.expiry.Reset(l.interval)
 	} else {
-		delete(l.kept, k)
+		delete(l.tracked, k)
 	}
 	l.mu.Unlock()
 	if count > 0 {
@@ -145,8 +145,8 @@ func (l *Log) write(k key, e event, more int) {
 // Close logs all suppressed events.
 func (l *Log) Close() {
 	l.mu.Lock()
-	kept := l.kept
-	l.kept, l.closed = nil, true
+	kept := l.tracked
+	l.tracked, l.closed = nil, true
 	l.mu.Unlock()
 	for k, t := range kept {
 		t.expiry.Stop()

@@ -38,10 +38,10 @@ func TestLog_RateLimitsToOneLinePerAddressAndReason(t *testing.T) {
 		t.Fatalf("lines = %v, want a fourth that counts 3 more events", got)
 	}
 	l.Add(from("10.0.0.1", 300), NewError("too long"))
-	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] == nil {
+	if l.expire(one); len(out.Entries(t)) != 5 || l.tracked[one] == nil {
 		t.Errorf("log after an interval with one event = %v, want one new line, and the address still tracked", out.Entries(t)[4:])
 	}
-	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] != nil {
+	if l.expire(one); len(out.Entries(t)) != 5 || l.tracked[one] != nil {
 		t.Error("after an interval without events, want no new line, and the address forgotten")
 	}
 	l.Close()
@@ -67,7 +67,7 @@ func TestLog_FlushesAtEndOfInterval(t *testing.T) {
 		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return told == 10 && len(l.kept) == 0
+		return told == 10 && len(l.tracked) == 0
 	})
 }
 
@@ -79,11 +79,11 @@ func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
 	for i := range many {
 		l.Add(from(fmt.Sprintf("2001:db8::%x:%x", i>>8, i&0xff), 1), NewError(Reason([]string{"too long", "malformed"}[i%2])))
 	}
-	if n := len(l.kept); n > maxKept+2 {
-		t.Errorf("%d entries are kept, want at most %d", n, maxKept+2)
+	if n := len(l.tracked); n > maxTracked+2 {
+		t.Errorf("%d entries are kept, want at most %d", n, maxTracked+2)
 	}
-	if n := len(out.Entries(t)); n > maxKept+2 {
-		t.Errorf("%d lines were logged, want at most %d", n, maxKept+2)
+	if n := len(out.Entries(t)); n > maxTracked+2 {
+		t.Errorf("%d lines were logged, want at most %d", n, maxTracked+2)
 	}
 	l.Close()
 	told := 0

@@ -15,7 +15,7 @@ type Ensemble struct {
 	Elections        atomic.Int64 // number of times that this server looked for a leader
 	Leader           atomic.Int64 // id of the leader that this server follows, -1 without one
 	LastLeader       atomic.Int64 // id of the last leader that this server has followed or been, -1 before the first
-	AdminURLs        sync.Map     // maps the id of each peer to its admin URL (config.AdminURLOf)
+	AdminURLs        sync.Map     // maps the id of each peer to its admin URL (config.PeerAdminURL)
 	PeerReleases     sync.Map     // maps the id of each peer to the health.Release of its last handshake
 	Election         Election
 	Membership       atomic.Pointer[Membership]
@@ -123,7 +123,7 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
 func (r *Registry) SetUnavailableReason(why health.Reason) {
-	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == ReadOnly {
+	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == RoleReadOnly {
 		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), why: why}) // compare-and-swap, because the role may have changed meanwhile
 	}
 }

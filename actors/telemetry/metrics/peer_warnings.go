@@ -12,12 +12,12 @@ import (
 	"troupe/wire"
 )
 
-// OtherEnsemble is the key in PeerWarnings for the warning about a split brain. It sorts before all server ids, so a
+// SplitBrainWarningKey is the key in PeerWarnings for the warning about a split brain. It sorts before all server ids, so a
 // summary of the warnings has this warning's code.
-const OtherEnsemble wire.ServerID = math.MinInt64
+const SplitBrainWarningKey wire.ServerID = math.MinInt64
 
 // PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a
-// warning is about, OtherEnsemble, or wire.Nobody for this server's disk.
+// warning is about, SplitBrainWarningKey, or wire.Nobody for this server's disk.
 type PeerWarnings struct {
 	mu sync.Mutex
 	of map[wire.ServerID]health.Reason
@@ -75,7 +75,7 @@ func (n *PeerWarnings) appendTo(r health.Reason) health.Reason {
 // is that of the split brain, since a missing quorum is then only a symptom.
 func (r *Registry) Status() health.Reason {
 	status := r.PeerWarnings.appendTo(r.UnavailableReason())
-	status.Code = cmp.Or(r.PeerWarnings.Get(OtherEnsemble).Code, status.Code)
+	status.Code = cmp.Or(r.PeerWarnings.Get(SplitBrainWarningKey).Code, status.Code)
 	return status
 }
 

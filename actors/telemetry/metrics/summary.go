@@ -71,15 +71,15 @@ func (s *Summary) Reset() {
 }
 
 const (
-	// steps is the number of histogram buckets per power of two. With 16, a quantile's relative error is at most 1/16.
-	steps = 16
+	// bucketsPerDoubling is the number of histogram buckets per power of two. With 16, a quantile's relative error is at most 1/16.
+	bucketsPerDoubling = 16
 	// window is the length of a histogram window. A value counts for one to two windows, if quantiles are read
 	// regularly.
 	window = 5 * time.Minute
 )
 
 // buckets holds a histogram's counts. In microseconds, its range is about twelve days.
-type buckets [steps * 38]atomic.Uint32
+type buckets [bucketsPerDoubling * 38]atomic.Uint32
 
 // histogram is a histogram over two windows, which rotate when it is read.
 type histogram struct {
@@ -97,20 +97,20 @@ func newHistogram() *histogram {
 
 // bucket returns the index of the bucket for a value.
 func bucket(v int64) int {
-	if v < steps {
+	if v < bucketsPerDoubling {
 		return int(v)
 	}
 	shift := bits.Len64(uint64(v)) - 5 // keep the top 5 bits, which lie in [steps, 2*steps)
-	return min(shift*steps+int(v>>shift), len(buckets{})-1)
+	return min(shift*bucketsPerDoubling+int(v>>shift), len(buckets{})-1)
 }
 
 // middle returns the value in the middle of a bucket.
 func middle(i int) float64 {
-	if i < 2*steps {
+	if i < 2*bucketsPerDoubling {
 		return float64(i)
 	}
-	shift := i/steps - 1
-	return (float64(i-shift*steps) + 0.5) * float64(int64(1)<<shift)
+	shift := i/bucketsPerDoubling - 1
+	return (float64(i-shift*bucketsPerDoubling) + 0.5) * float64(int64(1)<<shift)
 }
 
 // quantiles computes the requested quantiles over the current and the previous time window, and stores them in out. It

@@ -19,7 +19,7 @@ func TestSummary_ComputesTotalsAndQuantiles(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for i, got := range s.Quantiles(0.5, 0.9, 0.99) {
-		if want := []float64{500_000, 900_000, 990_000}[i]; math.Abs(got-want) > want/steps {
+		if want := []float64{500_000, 900_000, 990_000}[i]; math.Abs(got-want) > want/bucketsPerDoubling {
 			t.Errorf("quantile %d: %v, want about %v", i, got, want)
 		}
 	}
@@ -33,7 +33,7 @@ func TestBucket_IsMonotonicWithBoundedError(t *testing.T) {
 	last := 0
 	for v := int64(0); v < 1<<40; v += 1 + v/7 {
 		b := bucket(v)
-		if b < last || math.Abs(middle(b)-float64(v)) > float64(v)/steps {
+		if b < last || math.Abs(middle(b)-float64(v)) > float64(v)/bucketsPerDoubling {
 			t.Fatalf("value %d is in bucket %d with midpoint %v, want a midpoint near the value and a bucket from %d on", v, b, middle(b), last)
 		}
 		last = b

@@ -137,8 +137,8 @@ type ApplyTime struct {
 	Writes Timer // applying a batch of committed writes
 }
 
-// ObserveLogged records the metrics of a WAL append, which has made all records up to zxid z durable.
-func (r *Registry) ObserveLogged(z wire.Zxid, records int, took time.Duration) {
+// ObserveWALAppend records the metrics of a WAL append, which has made all records up to zxid z durable.
+func (r *Registry) ObserveWALAppend(z wire.Zxid, records int, took time.Duration) {
 	r.Disk.SyncTime.Observe(took, 1)
 	if f := r.Disk.OnSync.Load(); f != nil {
 		(*f)(z, records, took)
@@ -178,7 +178,7 @@ func (r *Registry) ObserveApplied(z wire.Zxid, n int) {
 		return
 	}
 	now := time.Now()
-	r.WriteStages.Record(Applied, z, now)
+	r.WriteStages.Record(StageApplied, z, now)
 	if at, ok := r.WriteStages.ReachedAt(StageOrdered, z); ok {
 		r.CommitLatency.Observe(now.Sub(at), 1)
 	}

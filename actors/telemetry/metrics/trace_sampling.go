@@ -28,11 +28,11 @@ type StageTime struct {
 	At         time.Time
 }
 
-// slowTraces is the maximum number of slow requests that are exported per second. tracedTraces is the same limit for
+// maxSlowTracesPerSecond is the maximum number of slow requests that are exported per second. maxClientTracesPerSecond is the same limit for
 // requests that carry a client's trace context. Both keep tracing from worsening an overload.
 const (
-	slowTraces   = 100
-	tracedTraces = 1000
+	maxSlowTracesPerSecond   = 100
+	maxClientTracesPerSecond = 1000
 )
 
 // TraceSampler decides which requests are exported as traces: a random sample, and the slow ones.
@@ -53,8 +53,8 @@ func (t *TraceSampler) Start(one int, export func(TracedRequest)) {
 	t.one.Store(int64(one))
 }
 
-// Sample reports whether a request should be exported.
-func (t *TraceSampler) Sample(now time.Time, slow bool) bool {
+// ShouldExport reports whether a request should be exported.
+func (t *TraceSampler) ShouldExport(now time.Time, slow bool) bool {
 	one := t.one.Load()
 	if one == 0 {
 		return false
@@ -65,9 +65,9 @@ func (t *TraceSampler) Sample(now time.Time, slow bool) bool {
 	return slow && t.allowSlow(now)
 }
 
-// SampleInClientTrace reports whether a request within a client's trace should be exported, which requires that the client
+// ShouldExportClientTrace reports whether a request within a client's trace should be exported, which requires that the client
 // samples that trace.
-func (t *TraceSampler) SampleInClientTrace(now time.Time, p *wire.TraceParent) bool {
+func (t *TraceSampler) ShouldExportClientTrace(now time.Time, p *wire.TraceParent) bool {
 	if t.one.Load() == 0 || !p.Sampled {
 		return false
 	}
@@ -75,7 +75,7 @@ func (t *TraceSampler) SampleInClientTrace(now time.Time, p *wire.TraceParent) b
 	defer t.mu.Unlock()
 	t.begin(now)
 	t.traced++
-	return t.traced <= tracedTraces
+	return t.traced <= maxClientTracesPerSecond
 }
 
 // begin resets the limits at the start of each second.
@@ -91,7 +91,7 @@ func (t *TraceSampler) allowSlow(now time.Time) bool {
 	defer t.mu.Unlock()
 	t.begin(now)
 	t.slow++
-	return t.slow <= slowTraces
+	return t.slow <= maxSlowTracesPerSecond
 }
 
 // Export exports the trace of a request that was selected by sampling.

@@ -14,23 +14,23 @@ type WriteStage int
 const (
 	StageOrdered WriteStage = iota // assigned a zxid; on the leader only
 	StageLogged                    // the write is durable in this server's WAL
-	Applied                        // the write is committed, and applied to this server's tree
+	StageApplied                   // the write is committed, and applied to this server's tree
 	stages
 )
 
 // String returns the stage's name.
 func (s WriteStage) String() string { return [...]string{"ordered", "logged", "applied"}[s] }
 
-// keptNotes is the number of recent batches whose timestamps are kept for each write stage. It must be large enough
+// ringSize is the number of recent batches whose timestamps are kept for each write stage. It must be large enough
 // that a slow write's batch is still there when the write is answered.
-const keptNotes = 1 << 10
+const ringSize = 1 << 10
 
 // WriteStages records when recent batches of writes were proposed, logged and applied. The latency of a slow write can
 // then be broken down by its zxid, and requests need not carry timestamps.
 type WriteStages struct {
 	mu   sync.Mutex
 	kept [stages]struct {
-		notes [keptNotes]note // ring buffer of the most recent batches
+		notes [ringSize]note // ring buffer of the most recent batches
 		next  int
 	}
 }
@@ -45,7 +45,7 @@ func (s *WriteStages) Record(what WriteStage, z wire.Zxid, at time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := &s.kept[what]
-	k.notes[k.next%keptNotes] = note{z, at.UnixNano()}
+	k.notes[k.next%ringSize] = note{z, at.UnixNano()}
 	k.next++
 }
 
@@ -55,14 +55,14 @@ func (s *WriteStages) ReachedAt(what WriteStage, z wire.Zxid) (time.Time, bool) 
 	defer s.mu.Unlock()
 	k := &s.kept[what]
 	var found note
-	for i := k.next - 1; i >= max(k.next-keptNotes, 0); i-- {
-		n := k.notes[i%keptNotes]
+	for i := k.next - 1; i >= max(k.next-ringSize, 0); i-- {
+		n := k.notes[i%ringSize]
 		if n.zxid < z {
 			return time.Unix(0, found.at), found.zxid != 0
 		}
 		found = n
 	}
-	if k.next > keptNotes {
+	if k.next > ringSize {
 		return time.Time{}, false // the write may be older than every entry in the ring buffer
 	}
 	return time.Unix(0, found.at), found.zxid != 0

@@ -31,10 +31,10 @@ type Exporter struct {
 
 // Options configure an Exporter.
 type Options struct {
-	Endpoint string // URL of the collector; the default path is /v1/traces
-	Server   string // the name of this server in exported traces
-	Version  string
-	Failed   func(error) // called when traces could not be sent
+	Endpoint      string // URL of the collector; the default path is /v1/traces
+	ServerName    string // the name of this server in exported traces
+	Version       string
+	OnExportError func(error) // called when traces could not be sent
 }
 
 // flushTimeout limits how long Close waits for the collector.
@@ -42,7 +42,7 @@ const flushTimeout = 2 * time.Second
 
 // New returns an Exporter. It does not connect to the collector before there is a trace.
 func New(o Options) (*Exporter, error) {
-	otel.SetErrorHandler(otel.ErrorHandlerFunc(o.Failed))
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(o.OnExportError))
 	u, err := url.Parse(o.Endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("export traces: %w", err)
@@ -55,7 +55,7 @@ func New(o Options) (*Exporter, error) {
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
 	about := resource.NewSchemaless(attribute.String("service.name", cmp.Or(os.Getenv("OTEL_SERVICE_NAME"), "troupe")), attribute.String("service.version", o.Version),
-		attribute.String("service.instance.id", o.Server))
+		attribute.String("service.instance.id", o.ServerName))
 	p := sdk.NewTracerProvider(sdk.WithBatcher(client), sdk.WithResource(about), sdk.WithSampler(sdk.AlwaysSample()))
 	return &Exporter{provider: p, tracer: p.Tracer("troupe")}, nil
 }
@@ -64,7 +64,7 @@ func New(o Options) (*Exporter, error) {
 func (e *Exporter) Export(r metrics.TracedRequest) {
 	about := []attribute.KeyValue{attribute.String("zookeeper.session", r.Session), attribute.String("client.address", r.Client)}
 	if r.Path != "" {
-		about = append(about, attribute.String("zookeeper.path", shown(r.Path)))
+		about = append(about, attribute.String("zookeeper.path", spanPath(r.Path)))
 	}
 	if r.BatchSize > 1 {
 		about = append(about, attribute.Int("zookeeper.sent_together", r.BatchSize))
@@ -102,9 +102,9 @@ func within(p *wire.TraceParent) context.Context {
 // maxPath is where a path is truncated in a span. A path may have a megabyte, and thousands of spans may be queued.
 const maxPath = 200
 
-// shown returns a path for a span: truncated, valid UTF-8 as OTLP requires, and copied so that it does not retain the
+// spanPath returns a path for a span: truncated, valid UTF-8 as OTLP requires, and copied so that it does not retain the
 // request's buffer.
-func shown(path string) string {
+func spanPath(path string) string {
 	if len(path) > maxPath {
 		path = path[:maxPath] + "..."
 	}

@@ -31,13 +31,13 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 		got <- m
 	}))
 	defer s.Close()
-	e, err := New(Options{Endpoint: s.URL, Server: "127.0.0.1:2181", Version: "1", Failed: func(err error) { t.Error(err) }})
+	e, err := New(Options{Endpoint: s.URL, ServerName: "127.0.0.1:2181", Version: "1", OnExportError: func(err error) { t.Error(err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := time.Unix(1_700_000_000, 0)
 	e.Export(metrics.TracedRequest{Op: "setData", Write: true, Path: "/a\n<b>\xff" + strings.Repeat("é", 1<<19), Session: "0x1", Client: "127.0.0.1:5", Zxid: 9, Began: at, Ended: at.Add(9 * time.Millisecond),
-		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true}, WriteStages: []metrics.StageTime{{WriteStage: metrics.StageLogged, At: at.Add(5 * time.Millisecond)}, {WriteStage: metrics.Applied, At: at.Add(8 * time.Millisecond)}}})
+		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true}, WriteStages: []metrics.StageTime{{WriteStage: metrics.StageLogged, At: at.Add(5 * time.Millisecond)}, {WriteStage: metrics.StageApplied, At: at.Add(8 * time.Millisecond)}}})
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}

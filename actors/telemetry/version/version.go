@@ -103,9 +103,9 @@ func ownTags(tags string) string {
 	return strings.Join(own, ",")
 }
 
-// ZooKeeperFormat returns the version in the form that ZooKeeper's clients and monitors parse:
+// ZooKeeperVersionString returns the version in the form that ZooKeeper's clients and monitors parse:
 // 3.9.6-troupe.0.2.0, built on 2026-01-31 12:00 UTC.
-func (b Build) ZooKeeperFormat() string {
+func (b Build) ZooKeeperVersionString() string {
 	built := "unknown date"
 	if !b.Time.IsZero() {
 		built = b.Time.Format("2006-01-02 15:04 UTC")

@@ -14,7 +14,7 @@ func TestBuild_VersionStringIsParseableByClients(t *testing.T) {
 		fromSettings([]debug.BuildSetting{{Key: "vcs.time", Value: "2026-01-31T12:34:56Z"}}),
 		fromSettings([]debug.BuildSetting{{Key: "vcs.time", Value: "yesterday"}}),
 	} {
-		line := "Zookeeper version: " + b.ZooKeeperFormat()
+		line := "Zookeeper version: " + b.ZooKeeperVersionString()
 		if !regexp.MustCompile(`\s\d+\.\d+\.\d+-[^,\s]+, built on \S`).MatchString(line) {
 			t.Errorf("version line = %q, want ZooKeeper's format", line)
 		}
@@ -29,8 +29,8 @@ func TestBuild_ReadsRevisionFromBuildSettings(t *testing.T) {
 		{Key: "GOOS", Value: "linux"},
 		{Key: "-tags", Value: "faults,grpcnotrace,nethttpomithttp2"},
 	})
-	if want := "3.9.6-troupe." + Number + ", built on 2026-01-31 12:34 UTC"; b.ZooKeeperFormat() != want {
-		t.Errorf("shown as %q, want %q", b.ZooKeeperFormat(), want)
+	if want := "3.9.6-troupe." + Number + ", built on 2026-01-31 12:34 UTC"; b.ZooKeeperVersionString() != want {
+		t.Errorf("shown as %q, want %q", b.ZooKeeperVersionString(), want)
 	}
 	if s := b.String(); !strings.Contains(s, "troupe "+Number+" (commit 0123456789ab, modified, tags faults, go") {
 		t.Errorf("version = %q, want commit and tags", s)

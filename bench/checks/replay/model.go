@@ -13,15 +13,15 @@ import (
 // Paths of the znodes that all workers write: the parents of sequential znodes (a new one after each restart), and one
 // znode that all workers set.
 const (
-	SharedRoot    = "/shared"
-	ContendedPath = "/shared/contended"
+	SharedWritesRoot  = "/shared"
+	SharedSetDataPath = "/shared/contended"
 )
 
-// AbandonedRoot is the parent of ephemeral znodes whose sessions were left to expire. Check ignores them, since they
+// AbandonedEphemeralsRoot is the parent of ephemeral znodes whose sessions were left to expire. Check ignores them, since they
 // may disappear at any time.
-const AbandonedRoot = "/abandoned"
+const AbandonedEphemeralsRoot = "/abandoned"
 
-func isShared(path string) bool { return strings.HasPrefix(path, SharedRoot+"/") }
+func isShared(path string) bool { return strings.HasPrefix(path, SharedWritesRoot+"/") }
 
 // Model is the expected state of one worker's subtree. It does not predict timestamps: ctime and mtime are always 0.
 type Model struct {
@@ -32,9 +32,9 @@ type Model struct {
 
 // NewModel returns a model that starts from the given subtree. Set plainInMulti if the server answers a create2 in a
 // multi like a create, as Debian's ZooKeeper 3.8 does.
-func NewModel(part clients.Tree, plainInMulti bool) *Model {
+func NewModel(subtree clients.Tree, plainInMulti bool) *Model {
 	s := &Model{nodes: clients.Tree{}, plain: plainInMulti}
-	for path, n := range part {
+	for path, n := range subtree {
 		n.Stat = withoutTimes(n.Stat)
 		s.nodes[path] = n
 	}
@@ -168,16 +168,16 @@ func (s *Model) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode)
 
 // multi applies all operations of a multi or none. The reply has each operation's result, or says which one failed.
 func (s *Model) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wire.MultiReply {
-	trial := s.clone()
+	scratch := s.clone()
 	reply := &wire.MultiReply{}
 	for i, op := range r.Ops {
-		body, code := trial.apply(op, zxid, session)
+		body, code := scratch.apply(op, zxid, session)
 		if code != wire.OK {
 			return failedMulti(len(r.Ops), i, code)
 		}
 		reply.Results = append(reply.Results, s.inMulti(op.Op(), body))
 	}
-	*s = *trial
+	*s = *scratch
 	return reply
 }
 

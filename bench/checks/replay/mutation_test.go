@@ -12,15 +12,15 @@ import (
 	"troupe/wire"
 )
 
-// falsification injects an error into a simulated round. It returns false if that error cannot occur in this round.
-type falsification func(w *simulation, rng *rand.Rand) bool
+// injectedError injects an error into a simulated round. It returns false if that error cannot occur in this round.
+type injectedError func(w *simulation, rng *rand.Rand) bool
 
-// falsifications are the injected errors, by name. They imitate servers that lose, partly apply, repeat or reorder
+// injectedErrors are the injected errors, by name. They imitate servers that lose, partly apply, repeat or reorder
 // writes.
-var falsifications = map[string]falsification{
+var injectedErrors = map[string]injectedError{
 	"a node is lost": changed(func(w *simulation, path string, _ *clients.Node) bool {
-		n := w.round.After.Tree[path]
-		delete(w.round.After.Tree, path)
+		n := w.round.TreeAfter.Tree[path]
+		delete(w.round.TreeAfter.Tree, path)
 		return n.Stat.NumChildren == 0
 	}),
 	"data are older": changed(func(_ *simulation, _ string, n *clients.Node) bool { n.Data = "old"; return true }),
@@ -49,34 +49,34 @@ var falsifications = map[string]falsification{
 	"a write is applied twice":       twice,
 	"two replies swapped":            swapped,
 	"two writes share a zxid":        sameZxid,
-	"the server is behind":           func(w *simulation, _ *rand.Rand) bool { w.round.After.Zxid = 150; return true },
-	"zxids go backwards":             func(w *simulation, _ *rand.Rand) bool { w.round.Before.Zxid = 200; return true },
+	"the server is behind":           func(w *simulation, _ *rand.Rand) bool { w.round.TreeAfter.Zxid = 150; return true },
+	"zxids go backwards":             func(w *simulation, _ *rand.Rand) bool { w.round.TreeBefore.Zxid = 200; return true },
 	"a reply after a lost one":       func(w *simulation, rng *rand.Rand) bool { acked(w, rng, anyOp).Answered = false; return true },
 	"a session is lost":              sessions(true),
 	"a closed session is resumable":  sessions(false),
-	"a wrong error":                  replied(func(o *clients.Entry) bool { o.Code = wire.BadVersion; return true }),
+	"a wrong error":                  replied(func(o *clients.LoggedRequest) bool { o.Code = wire.BadVersion; return true }),
 	"a wrong path":                   replied(wrongPath),
 	"a wrong stat":                   replied(wrongStat),
 	"wrong data read":                replied(wrongRead),
-	"a shared node is lost":          sharedNode(func(w *simulation, path string, _ *clients.Node) { delete(w.round.After.Tree, path) }),
+	"a shared node is lost":          sharedNode(func(w *simulation, path string, _ *clients.Node) { delete(w.round.TreeAfter.Tree, path) }),
 	"a shared node twice": sharedNode(func(w *simulation, path string, n *clients.Node) {
-		w.round.After.Tree[simulatedParent+"/s-9999999999"] = *n
+		w.round.TreeAfter.Tree[simulatedParent+"/s-9999999999"] = *n
 	}),
 	"a shared node has unknown data": sharedNode(func(_ *simulation, _ string, n *clients.Node) { n.Data = "whose?" }),
 	"shared nodes swapped":           swappedShared,
 	"the shared count differs":       at(simulatedParent, func(n *clients.Node) { n.Stat.Cversion++ }),
-	"a contended set is lost":        at(ContendedPath, func(n *clients.Node) { n.Stat.Version = 1 }),
-	"contended data are older":       at(ContendedPath, func(n *clients.Node) { n.Data = "old" }),
-	"contended sets too many":        at(ContendedPath, func(n *clients.Node) { n.Stat.Version += 1000 }),
+	"a contended set is lost":        at(SharedSetDataPath, func(n *clients.Node) { n.Stat.Version = 1 }),
+	"contended data are older":       at(SharedSetDataPath, func(n *clients.Node) { n.Data = "old" }),
+	"contended sets too many":        at(SharedSetDataPath, func(n *clients.Node) { n.Stat.Version += 1000 }),
 	"an untouched node changes":      at("/zookeeper", func(n *clients.Node) { n.Stat.Version++ }),
 	"an unexpected node exists": func(w *simulation, _ *rand.Rand) bool {
-		w.round.After.Tree["/nobody"] = clients.Node{}
+		w.round.TreeAfter.Tree["/nobody"] = clients.Node{}
 		return true
 	},
 	"a node is older than it was": func(w *simulation, _ *rand.Rand) bool {
-		n := w.round.After.Tree["/w0"]
+		n := w.round.TreeAfter.Tree["/w0"]
 		n.Stat.Ctime--
-		w.round.After.Tree["/w0"] = n
+		w.round.TreeAfter.Tree["/w0"] = n
 		return true
 	},
 }
@@ -88,7 +88,7 @@ func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 	if os.Getenv("TROUPE_CRASH_KILLS") != "" {
 		want = 5
 	}
-	for name, falsify := range falsifications {
+	for name, falsify := range injectedErrors {
 		t.Run(name, func(t *testing.T) {
 			tried := uint64(0)
 			for seed := uint64(0); tried < want; seed++ {
@@ -109,47 +109,47 @@ func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 }
 
 // changed returns a falsification that modifies one znode in a worker's subtree.
-func changed(change func(w *simulation, path string, n *clients.Node) bool) falsification {
+func changed(change func(w *simulation, path string, n *clients.Node) bool) injectedError {
 	return func(w *simulation, rng *rand.Rand) bool {
 		path := randomNode(w, rng)
-		n := w.round.After.Tree[path]
+		n := w.round.TreeAfter.Tree[path]
 		useful := change(w, path, &n)
-		if _, still := w.round.After.Tree[path]; still {
-			w.round.After.Tree[path] = n
+		if _, still := w.round.TreeAfter.Tree[path]; still {
+			w.round.TreeAfter.Tree[path] = n
 		}
 		return useful
 	}
 }
 
 // at returns a falsification that modifies the znode at the given path.
-func at(path string, change func(n *clients.Node)) falsification {
+func at(path string, change func(n *clients.Node)) injectedError {
 	return func(w *simulation, _ *rand.Rand) bool {
-		n := w.round.After.Tree[path]
+		n := w.round.TreeAfter.Tree[path]
 		change(&n)
-		w.round.After.Tree[path] = n
+		w.round.TreeAfter.Tree[path] = n
 		return true
 	}
 }
 
 // randomNode returns the path of a random znode in a worker's subtree, other than its root.
 func randomNode(w *simulation, rng *rand.Rand) string {
-	paths := slices.Sorted(maps.Keys(w.round.After.Tree))
+	paths := slices.Sorted(maps.Keys(w.round.TreeAfter.Tree))
 	paths = slices.DeleteFunc(paths, func(p string) bool { return !strings.HasPrefix(p, "/w") || strings.Count(p, "/") < 2 })
 	return paths[rng.IntN(len(paths))]
 }
 
 // sharedNode returns a falsification that modifies a random sequential znode below the workers' shared parent.
-func sharedNode(change func(w *simulation, path string, n *clients.Node)) falsification {
+func sharedNode(change func(w *simulation, path string, n *clients.Node)) injectedError {
 	return func(w *simulation, rng *rand.Rand) bool {
-		paths := slices.Sorted(maps.Keys(w.round.After.Tree.Subtree(simulatedParent)))[1:] // skip the first path, which is the parent itself
+		paths := slices.Sorted(maps.Keys(w.round.TreeAfter.Tree.Subtree(simulatedParent)))[1:] // skip the first path, which is the parent itself
 		if len(paths) == 0 {
 			return false
 		}
 		path := paths[rng.IntN(len(paths))]
-		n := w.round.After.Tree[path]
+		n := w.round.TreeAfter.Tree[path]
 		change(w, path, &n)
-		if _, still := w.round.After.Tree[path]; still {
-			w.round.After.Tree[path] = n
+		if _, still := w.round.TreeAfter.Tree[path]; still {
+			w.round.TreeAfter.Tree[path] = n
 		}
 		return true
 	}
@@ -158,7 +158,7 @@ func sharedNode(change func(w *simulation, path string, n *clients.Node)) falsif
 // swappedShared injects an error: it swaps two sequential znodes below the workers' shared parent.
 func swappedShared(w *simulation, _ *rand.Rand) bool {
 	first, second := simulatedParent+"/s-0000000000", simulatedParent+"/s-0000000001"
-	nodes := w.round.After.Tree
+	nodes := w.round.TreeAfter.Tree
 	a, found := nodes[first]
 	b, both := nodes[second]
 	nodes[first], nodes[second] = b, a
@@ -170,8 +170,8 @@ func resurrect(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	for _, o := range h.RequestLog {
 		if d, ok := o.Request.(*wire.Delete); ok && o.Answered && o.Code == wire.OK {
-			if _, there := w.round.After.Tree[d.Path]; !there {
-				w.round.After.Tree[d.Path] = clients.Node{Data: "undead", Stat: wire.Stat{Czxid: o.Zxid - 1, Mzxid: o.Zxid - 1, Pzxid: o.Zxid - 1}}
+			if _, there := w.round.TreeAfter.Tree[d.Path]; !there {
+				w.round.TreeAfter.Tree[d.Path] = clients.Node{Data: "undead", Stat: wire.Stat{Czxid: o.Zxid - 1, Mzxid: o.Zxid - 1, Pzxid: o.Zxid - 1}}
 				return true
 			}
 		}
@@ -180,7 +180,7 @@ func resurrect(w *simulation, rng *rand.Rand) bool {
 }
 
 // acked returns a random acknowledged write that satisfies the predicate.
-func acked(w *simulation, rng *rand.Rand, fits func(*clients.Entry) bool) *clients.Entry {
+func acked(w *simulation, rng *rand.Rand, fits func(*clients.LoggedRequest) bool) *clients.LoggedRequest {
 	for range 10000 {
 		h := w.randomHistory(rng)
 		o := &h.RequestLog[rng.IntN(len(h.RequestLog))]
@@ -188,13 +188,13 @@ func acked(w *simulation, rng *rand.Rand, fits func(*clients.Entry) bool) *clien
 			return o
 		}
 	}
-	return &clients.Entry{}
+	return &clients.LoggedRequest{}
 }
 
-func anyOp(*clients.Entry) bool { return true }
+func anyOp(*clients.LoggedRequest) bool { return true }
 
 // replied returns a falsification that modifies the first reply for which the callback returns true.
-func replied(change func(*clients.Entry) bool) falsification {
+func replied(change func(*clients.LoggedRequest) bool) injectedError {
 	return func(w *simulation, rng *rand.Rand) bool {
 		for _, i := range rng.Perm(len(w.round.Histories)) {
 			for k := range w.round.Histories[i].RequestLog {
@@ -207,7 +207,7 @@ func replied(change func(*clients.Entry) bool) falsification {
 	}
 }
 
-func wrongPath(o *clients.Entry) bool {
+func wrongPath(o *clients.LoggedRequest) bool {
 	r, ok := o.Body.(*wire.PathReply)
 	if ok {
 		o.Body = &wire.PathReply{Path: r.Path + "0"}
@@ -215,9 +215,9 @@ func wrongPath(o *clients.Entry) bool {
 	return ok
 }
 
-func wrongStat(o *clients.Entry) bool {
+func wrongStat(o *clients.LoggedRequest) bool {
 	r, ok := o.Body.(*wire.StatReply)
-	if !ok || o.Request.(*wire.SetData).Path == ContendedPath {
+	if !ok || o.Request.(*wire.SetData).Path == SharedSetDataPath {
 		return false
 	}
 	stat := r.Stat
@@ -226,7 +226,7 @@ func wrongStat(o *clients.Entry) bool {
 	return true
 }
 
-func wrongRead(o *clients.Entry) bool {
+func wrongRead(o *clients.LoggedRequest) bool {
 	r, ok := o.Body.(*wire.DataReply)
 	if ok {
 		o.Body = &wire.DataReply{Data: []byte("stale"), Stat: r.Stat}
@@ -257,11 +257,11 @@ func sameZxid(w *simulation, rng *rand.Rand) bool {
 }
 
 // sessions returns a falsification that loses a session that should be resumable, or keeps one that was closed.
-func sessions(resumable bool) falsification {
+func sessions(resumable bool) injectedError {
 	return func(w *simulation, rng *rand.Rand) bool {
 		h := w.randomHistory(rng)
 		was := h.SessionResumed
 		h.SessionResumed = !was
-		return was == resumable && !w.explicable(h)
+		return was == resumable && !w.isPossible(h)
 	}
 }

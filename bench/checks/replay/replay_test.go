@@ -13,9 +13,9 @@ import (
 
 // play replays a worker's log on a model, and substitutes the callback's requests for each logged one. Unanswered
 // requests get new zxids.
-func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wire.Request) *Model {
+func play(w *simulation, h *WorkerHistory, instead func(i int, o *clients.LoggedRequest) []wire.Request) *Model {
 	s := h.InitialState.clone()
-	fresh := w.round.After.Zxid
+	fresh := w.round.TreeAfter.Zxid
 	for i, o := range h.RequestLog {
 		zxid := o.Zxid
 		if !o.Answered {
@@ -26,14 +26,14 @@ func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wir
 			s.apply(req, zxid, o.Session)
 		}
 	}
-	w.round.After.Zxid = fresh
+	w.round.TreeAfter.Zxid = fresh
 	return s
 }
 
 // except returns a callback for play that drops the requests from index end on, and substitutes the given requests for
 // the one at index place.
-func (h *History) except(end, place int, instead ...wire.Request) func(int, *clients.Entry) []wire.Request {
-	return func(i int, o *clients.Entry) []wire.Request {
+func (h *WorkerHistory) except(end, place int, instead ...wire.Request) func(int, *clients.LoggedRequest) []wire.Request {
+	return func(i int, o *clients.LoggedRequest) []wire.Request {
 		switch {
 		case i >= end:
 			return nil
@@ -44,34 +44,34 @@ func (h *History) except(end, place int, instead ...wire.Request) func(int, *cli
 	}
 }
 
-// show replaces a worker's subtree in the server's tree with the model's state. It reports whether no correct server
+// replaceSubtree replaces a worker's subtree in the server's tree with the model's state. It reports whether no correct server
 // could have that state, so that Check must report a violation.
-func (w *simulation) show(h *History, s *Model) bool {
-	for path := range w.round.After.Tree.Subtree(h.Root) {
-		delete(w.round.After.Tree, path)
+func (w *simulation) replaceSubtree(h *WorkerHistory, s *Model) bool {
+	for path := range w.round.TreeAfter.Tree.Subtree(h.Root) {
+		delete(w.round.TreeAfter.Tree, path)
 	}
 	for path, n := range s.nodes {
-		w.round.After.Tree[path] = n
+		w.round.TreeAfter.Tree[path] = n
 	}
 	h.SessionResumed = s.closed != h.Session
-	return !w.explicable(h)
+	return !w.isPossible(h)
 }
 
-// explicable reports whether a worker's subtree, ignoring zxids, results from all its answered requests plus some
+// isPossible reports whether a worker's subtree, ignoring zxids, results from all its answered requests plus some
 // prefix of its unanswered requests.
-func (w *simulation) explicable(h *History) bool {
-	actual := shape(w.round.After.Tree.Subtree(h.Root))
-	for end := h.known(); end <= len(h.RequestLog); end++ {
+func (w *simulation) isPossible(h *WorkerHistory) bool {
+	actual := withoutZxids(w.round.TreeAfter.Tree.Subtree(h.Root))
+	for end := h.answeredCount(); end <= len(h.RequestLog); end++ {
 		s := play(w, h, h.except(end, -1))
-		if reflect.DeepEqual(shape(s.nodes), actual) && (s.closed != h.Session) == h.SessionResumed {
+		if reflect.DeepEqual(withoutZxids(s.nodes), actual) && (s.closed != h.Session) == h.SessionResumed {
 			return true
 		}
 	}
 	return false
 }
 
-// shape returns the subtree without its zxids and timestamps.
-func shape(part clients.Tree) clients.Tree {
+// withoutZxids returns the subtree without its zxids and timestamps.
+func withoutZxids(part clients.Tree) clients.Tree {
 	nodes := clients.Tree{}
 	for path, n := range part {
 		n.Stat = withoutTimes(n.Stat)
@@ -81,8 +81,8 @@ func shape(part clients.Tree) clients.Tree {
 	return nodes
 }
 
-// known returns the number of the worker's requests that were answered.
-func (h *History) known() (n int) {
+// answeredCount returns the number of the worker's requests that were answered.
+func (h *WorkerHistory) answeredCount() (n int) {
 	for _, o := range h.RequestLog {
 		if o.Answered {
 			n++
@@ -91,36 +91,36 @@ func (h *History) known() (n int) {
 	return n
 }
 
-func (w *simulation) randomHistory(rng *rand.Rand) *History {
+func (w *simulation) randomHistory(rng *rand.Rand) *WorkerHistory {
 	return w.round.Histories[rng.IntN(len(w.round.Histories))]
 }
 
 // lostTail simulates a server that has lost a worker's last acknowledged request.
 func lostTail(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
-	return w.show(h, play(w, h, h.except(h.known()-1, -1)))
+	return w.replaceSubtree(h, play(w, h, h.except(h.answeredCount()-1, -1)))
 }
 
 // gap simulates a server that skips a worker's first unanswered request, but applies later ones.
 func gap(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
-	return w.show(h, play(w, h, h.except(h.known()+5, h.known())))
+	return w.replaceSubtree(h, play(w, h, h.except(h.answeredCount()+5, h.answeredCount())))
 }
 
 // twice simulates a server that applies an acknowledged request twice.
 func twice(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
-	place := rng.IntN(h.known())
-	return w.show(h, play(w, h, h.except(h.known(), place, h.RequestLog[place].Request, h.RequestLog[place].Request)))
+	place := rng.IntN(h.answeredCount())
+	return w.replaceSubtree(h, play(w, h, h.except(h.answeredCount(), place, h.RequestLog[place].Request, h.RequestLog[place].Request)))
 }
 
 // halfMulti simulates a server that skips the first operation of an acknowledged multi.
 func halfMulti(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
-	for _, place := range rng.Perm(h.known()) {
+	for _, place := range rng.Perm(h.answeredCount()) {
 		o := h.RequestLog[place]
 		if multi, ok := o.Request.(*wire.Multi); ok && succeeded(o.Body, o.Code) {
-			return w.show(h, play(w, h, h.except(h.known(), place, &wire.Multi{Ops: multi.Ops[1:]})))
+			return w.replaceSubtree(h, play(w, h, h.except(h.answeredCount(), place, &wire.Multi{Ops: multi.Ops[1:]})))
 		}
 	}
 	return false

@@ -17,29 +17,29 @@ type simulation struct {
 	rng    *rand.Rand
 	zxid   wire.Zxid    // zxid of the last transaction
 	shared clients.Tree // the shared part of the tree, and the nodes that no worker writes to
-	round  *Round
+	round  *CrashRound
 	truth  []*Model // the correct state of each worker's subtree
 }
 
-const simulatedParent = SharedRoot + "/0"
+const simulatedParent = SharedWritesRoot + "/0"
 
 // simulate generates a synthetic round of load, kill and restart. Each worker has many acknowledged requests followed
 // by some unanswered ones, of which a prefix is applied.
 func simulate(seed uint64) *simulation {
 	w := &simulation{rng: rand.New(rand.NewPCG(seed, 7)), zxid: 100, shared: clients.Tree{}}
-	for _, path := range []string{"/", SharedRoot, AbandonedRoot, simulatedParent, ContendedPath, "/zookeeper"} {
+	for _, path := range []string{"/", SharedWritesRoot, AbandonedEphemeralsRoot, simulatedParent, SharedSetDataPath, "/zookeeper"} {
 		w.shared[path] = clients.Node{Stat: wire.Stat{Czxid: 1, Mzxid: 1, Pzxid: 1}}
 	}
-	w.round = &Round{SequenceParent: simulatedParent}
-	var gens []*Generator
+	w.round = &CrashRound{SequentialZnodeParent: simulatedParent}
+	var gens []*RequestGenerator
 	for i := range 3 {
 		root := fmt.Sprintf("/w%d", i)
 		base := &Model{nodes: clients.Tree{root: {Stat: wire.Stat{Czxid: 2, Mzxid: 2, Pzxid: 2}}}}
 		w.truth = append(w.truth, base.clone())
-		w.round.Histories = append(w.round.Histories, &History{Root: root, InitialState: base, Session: wire.SessionID(10 * (i + 1))})
-		gens = append(gens, NewGenerator(w.rng, root, simulatedParent, base))
+		w.round.Histories = append(w.round.Histories, &WorkerHistory{Root: root, InitialState: base, Session: wire.SessionID(10 * (i + 1))})
+		gens = append(gens, NewRequestGenerator(w.rng, root, simulatedParent, base))
 	}
-	w.round.Before = w.observation()
+	w.round.TreeBefore = w.observation()
 	for range 250 {
 		i := w.rng.IntN(len(gens))
 		w.step(i, gens[i], true, true)
@@ -53,17 +53,17 @@ func simulate(seed uint64) *simulation {
 	for i, h := range w.round.Histories {
 		h.SessionResumed = w.truth[i].closed != h.Session
 	}
-	w.round.After = w.observation()
+	w.round.TreeAfter = w.observation()
 	return w
 }
 
 // step generates one request of worker i. The flags say whether the server applies it and whether the reply arrives.
-func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
+func (w *simulation) step(i int, g *RequestGenerator, carriedOut, answered bool) {
 	h := w.round.Histories[i]
 	if n := len(h.RequestLog); !answered && n > 0 && !h.RequestLog[n-1].Answered && h.RequestLog[n-1].Request.Op() == wire.OpCloseSession {
 		return // a worker waits for the reply to closeSession
 	}
-	h.RequestLog = append(h.RequestLog, clients.Entry{Session: h.Session, Request: g.Next(h.Session), Answered: answered})
+	h.RequestLog = append(h.RequestLog, clients.LoggedRequest{Session: h.Session, Request: g.Next(h.Session), Answered: answered})
 	o := &h.RequestLog[len(h.RequestLog)-1]
 	if !carriedOut {
 		return
@@ -82,7 +82,7 @@ func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
 }
 
 // execute applies a request and returns the reply.
-func (w *simulation) execute(s *Model, o *clients.Entry) (wire.Body, wire.ErrorCode) {
+func (w *simulation) execute(s *Model, o *clients.LoggedRequest) (wire.Body, wire.ErrorCode) {
 	if o.Request.Op().IsWrite() {
 		w.zxid++
 	}
@@ -117,10 +117,10 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 		}
 	case *wire.SetData:
 		if isShared(r.Path) {
-			n := w.shared[ContendedPath]
+			n := w.shared[SharedSetDataPath]
 			n.Data, n.Stat.Mzxid = string(r.Data), w.zxid
 			n.Stat.Version++
-			w.shared[ContendedPath] = n
+			w.shared[SharedSetDataPath] = n
 			return &wire.StatReply{Stat: n.Stat}
 		}
 	}
@@ -151,12 +151,12 @@ func TestCheck_AcceptsCorrectCrashRecovery(t *testing.T) {
 		if len(v.Violations) > 0 {
 			t.Fatalf("seed %d: got violations, want none: %s", seed, strings.Join(v.Violations, "\n"))
 		}
-		for i, s := range v.States {
+		for i, s := range v.WorkerModels {
 			if !reflect.DeepEqual(s.nodes, w.truth[i].nodes) {
 				t.Fatalf("seed %d: worker %d: %+v, want %+v", seed, i, s.nodes, w.truth[i].nodes)
 			}
 		}
-		carriedOut += v.AppliedUnanswered
+		carriedOut += v.UnansweredWritesApplied
 	}
 	if carriedOut < 100 {
 		t.Errorf("%d unanswered requests were found to be applied, want at least 100", carriedOut)

@@ -33,18 +33,18 @@ const unknownZxid wire.Zxid = 1 << 63
 // resolve determines how many (k) of a worker's unanswered requests the server applied, and returns the worker's
 // subtree. It picks the smallest k that matches the tree. A larger k can match too, if the additional requests only set
 // the shared znode and were overwritten; those requests count as possibly applied.
-func (j *checker) resolve(h *History) (found *Model) {
+func (j *checker) resolve(h *WorkerHistory) (found *Model) {
 	s := h.InitialState.clone()
 	unknown := j.applyAcknowledged(h, s)
-	var least []difference // the differences from the tree for the closest match so far
-	var hidden []mark      // shared writes that may have been applied and then overwritten
+	var least []difference   // the differences from the tree for the closest match so far
+	var hidden []sharedWrite // shared writes that may have been applied and then overwritten
 	for k := 0; ; k++ {
-		t := &trial{checker: j, History: h, model: s, unknown: unknown, k: k}
+		t := &hypothesis{checker: j, WorkerHistory: h, model: s, unknown: unknown, k: k}
 		switch differences := t.compare(); {
 		case len(differences) == 0 && found == nil:
 			found = t.adopt()
 		case len(differences) == 0:
-			j.marks = append(j.marks, hidden...)
+			j.sharedWrites = append(j.sharedWrites, hidden...)
 			hidden = nil
 		case least == nil || len(differences) < len(least):
 			least = differences
@@ -55,7 +55,7 @@ func (j *checker) resolve(h *History) (found *Model) {
 		o := &unknown[k]
 		o.Body, o.Code = s.apply(o.Request, unknownZxid+wire.Zxid(k), o.Session)
 		if found != nil && succeeded(o.Body, o.Code) {
-			hidden = append(hidden, marks(o)...)
+			hidden = append(hidden, sharedWrites(o)...)
 		}
 	}
 	if found == nil {
@@ -66,7 +66,7 @@ func (j *checker) resolve(h *History) (found *Model) {
 
 // unresolved reports the violation that no prefix of a worker's unanswered requests explains the tree. least holds the
 // differences of the closest match.
-func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []difference) {
+func (j *checker) unresolved(h *WorkerHistory, unknown clients.RequestLog, least []difference) {
 	const most = 10
 	var lines strings.Builder
 	for _, d := range least[:min(most, len(least))] {
@@ -77,7 +77,7 @@ func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []dif
 }
 
 // tail formats a worker's last requests and their outcomes, for violation messages.
-func (h *History) tail() string {
+func (h *WorkerHistory) tail() string {
 	const most = 40
 	var b strings.Builder
 	for _, o := range h.RequestLog[max(0, len(h.RequestLog)-most):] {
@@ -92,7 +92,7 @@ func (h *History) tail() string {
 
 // applyAcknowledged applies the acknowledged requests to the model, compares the replies, and returns the unknown
 // requests.
-func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.RequestLog) {
+func (j *checker) applyAcknowledged(h *WorkerHistory, s *Model) (unknown clients.RequestLog) {
 	for i := range h.RequestLog {
 		o := &h.RequestLog[i]
 		if !o.Answered {
@@ -103,7 +103,7 @@ func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.Reque
 			j.report("%s: the reply to %v at %v is %v %s, want %v %s", h.Root, o, o.Zxid, o.Code, show(o.Body), code, show(body))
 		}
 		if succeeded(o.Body, o.Code) {
-			j.marks = append(j.marks, marks(o)...)
+			j.sharedWrites = append(j.sharedWrites, sharedWrites(o)...)
 		}
 	}
 	return nil
@@ -122,10 +122,10 @@ func show(body wire.Body) string {
 	return fmt.Sprint(all)
 }
 
-// trial is a hypothesis: the server applied the first k of a worker's unanswered requests, and no others.
-type trial struct {
+// hypothesis is a hypothesis: the server applied the first k of a worker's unanswered requests, and no others.
+type hypothesis struct {
 	*checker
-	*History
+	*WorkerHistory
 	model   *Model // model of the worker's subtree after the first k unanswered requests
 	unknown clients.RequestLog
 	k       int
@@ -140,15 +140,15 @@ type difference struct {
 	args   []any
 }
 
-func (t *trial) differ(format string, args ...any) {
+func (t *hypothesis) differ(format string, args ...any) {
 	t.all = append(t.all, difference{format, args})
 }
 
 // compare returns the differences between the server's tree and the model. If there are none, the server may
 // have applied exactly the first k unanswered requests.
-func (t *trial) compare() []difference {
+func (t *hypothesis) compare() []difference {
 	t.zxids = make([]wire.Zxid, t.k)
-	there := t.After.Tree.Subtree(t.Root)
+	there := t.TreeAfter.Tree.Subtree(t.Root)
 	for path, want := range t.model.nodes {
 		got, found := there[path]
 		if !found {
@@ -182,7 +182,7 @@ func (t *trial) compare() []difference {
 // bind resolves a placeholder zxid, which the model uses for an unanswered request, to the real zxid in the tree. want
 // is the model's zxid and *got is the tree's. Every occurrence of a placeholder must resolve to the same zxid. bind
 // then sets *got to the placeholder, so that the caller can compare whole stats.
-func (t *trial) bind(path string, want wire.Zxid, got *wire.Zxid) {
+func (t *hypothesis) bind(path string, want wire.Zxid, got *wire.Zxid) {
 	if want < unknownZxid {
 		return
 	}
@@ -198,18 +198,18 @@ func (t *trial) bind(path string, want wire.Zxid, got *wire.Zxid) {
 
 // checkShared checks that the znodes shared by all workers reflect the first k unanswered requests, and none of the
 // later ones. Each write is recognized by its unique data.
-func (t *trial) checkShared() {
+func (t *hypothesis) checkShared() {
 	children := map[string]wire.Zxid{} // czxid of each shared sequential znode, by its data
-	for path, n := range t.After.Tree.Subtree(t.SequenceParent) {
-		if path != t.SequenceParent {
+	for path, n := range t.TreeAfter.Tree.Subtree(t.SequentialZnodeParent) {
+		if path != t.SequentialZnodeParent {
 			children[n.Data] = n.Stat.Czxid
 		}
 	}
-	last := t.After.Tree[ContendedPath]
+	last := t.TreeAfter.Tree[SharedSetDataPath]
 	for i := range t.unknown {
 		o := &t.unknown[i]
 		done := i < t.k && succeeded(o.Body, o.Code)
-		for _, m := range marks(o) {
+		for _, m := range sharedWrites(o) {
 			zxid, there := children[m.data], t.visible[m.data]
 			if m.set {
 				zxid = last.Stat.Mzxid
@@ -227,8 +227,8 @@ func (t *trial) checkShared() {
 }
 
 // checkZxids checks that the first k unanswered requests have unique, increasing zxids.
-func (t *trial) checkZxids() {
-	last := t.Before.Zxid
+func (t *hypothesis) checkZxids() {
+	last := t.TreeBefore.Zxid
 	for _, o := range t.RequestLog {
 		if o.Answered && o.Request.Op().IsWrite() {
 			last = max(last, o.Zxid)
@@ -238,8 +238,8 @@ func (t *trial) checkZxids() {
 		if zxid == 0 {
 			continue
 		}
-		if zxid <= last || zxid > t.After.Zxid {
-			t.differ("%v has zxid %v, want one after %v and up to the server's %v", &t.unknown[i], zxid, last, t.After.Zxid)
+		if zxid <= last || zxid > t.TreeAfter.Zxid {
+			t.differ("%v has zxid %v, want one after %v and up to the server's %v", &t.unknown[i], zxid, last, t.TreeAfter.Zxid)
 		}
 		if other := t.taken[zxid]; other != nil && other != &t.unknown[i] {
 			t.differ("%v has zxid %v, which belongs to %v", &t.unknown[i], zxid, other)
@@ -250,26 +250,26 @@ func (t *trial) checkZxids() {
 
 // adopt accepts the hypothesis that the server applied exactly the first k unanswered requests. It records their zxids
 // and their writes to shared znodes, and returns the worker's resulting subtree.
-func (t *trial) adopt() *Model {
+func (t *hypothesis) adopt() *Model {
 	for i := range t.k {
 		o := &t.unknown[i]
-		t.AppliedUnanswered++
+		t.UnansweredWritesApplied++
 		if t.zxids[i] != 0 {
-			t.take(t.History, t.zxids[i], o)
+			t.claimZxid(t.WorkerHistory, t.zxids[i], o)
 		}
 		if !succeeded(o.Body, o.Code) {
 			continue
 		}
-		for _, m := range marks(o) {
+		for _, m := range sharedWrites(o) {
 			m.zxid, m.path, m.version = t.zxids[i], "", 0
-			t.marks = append(t.marks, m)
+			t.sharedWrites = append(t.sharedWrites, m)
 		}
 	}
 	return t.withZxids()
 }
 
 // withZxids returns a copy of the model in which the real zxids of unanswered requests replace their placeholders.
-func (t *trial) withZxids() *Model {
+func (t *hypothesis) withZxids() *Model {
 	resolved := t.model.clone()
 	for path, n := range t.model.nodes {
 		for _, zxid := range []*wire.Zxid{&n.Stat.Czxid, &n.Stat.Mzxid, &n.Stat.Pzxid} {

@@ -15,14 +15,14 @@ var NamedACLs = map[string][]wire.ACL{
 	"auth":  append(wire.OpenACL[:1:1], wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "a:b"}}),
 }
 
-// permit returns an operation that sets a random ACL on one of the worker's own znodes. If it picks no znode, it
+// setACLOp returns an operation that sets a random ACL on one of the worker's own znodes. If it picks no znode, it
 // returns a plain read instead.
-func (w *worker) permit() Op {
+func (w *worker) setACLOp() Op {
 	for _, path := range slices.Backward(w.own) {
 		if strings.HasPrefix(path, Root+"/made/") && w.rnd.IntN(3) == 0 {
 			names := slices.Sorted(maps.Keys(NamedACLs))
 			return Op{Kind: SetACL, Path: path, Value: names[w.rnd.IntN(len(names))]}
 		}
 	}
-	return w.peek()
+	return w.staleReadOp()
 }

@@ -14,16 +14,16 @@ func (o *Op) CleanupPath() string {
 		return o.Path
 	case CreateSequential:
 		return o.Result // empty if the create's outcome is unknown, since only the reply has the sequence number
-	case GroupWrite:
-		return PairsRoot + "/" + o.Value
+	case AtomicGroupWrite:
+		return MultiCreatesRoot + "/" + o.Value
 	}
 	return ""
 }
 
-// clears returns the paths that a DeleteOld operation deletes in one transaction.
-func (o *Op) clears() []string {
-	if value, ok := strings.CutPrefix(o.Path, PairsRoot+"/"); ok {
-		return PairPaths(&Op{Value: value})
+// cleanupPaths returns the paths that a CleanupDelete operation deletes in one transaction.
+func (o *Op) cleanupPaths() []string {
+	if value, ok := strings.CutPrefix(o.Path, MultiCreatesRoot+"/"); ok {
+		return MultiCreatedPaths(&Op{Value: value})
 	}
 	return []string{o.Path}
 }

@@ -4,6 +4,6 @@
 //
 //	Start -> Workload (a worker for each session) -> History -> []Op
 //
-// An Op is a line of history.jsonl. Unlike a clients.Entry it keeps neither request nor reply, since a run of an hour
+// An Op is a line of history.jsonl. Unlike a clients.LoggedRequest it keeps neither request nor reply, since a run of an hour
 // has millions. An Op may also be an event, such as a fired watch or a lost connection.
 package history

@@ -10,12 +10,12 @@ import (
 
 const (
 	lives    = Root + "/live"
-	lifetime = 100 // mean number of operations before oneOrEnd ends a session
+	lifetime = 100 // mean number of operations before operateOrEndSession ends a session
 	recent   = 12  // the ephemerals of this many newest sessions are read more often than the others
 )
 
-// oneOrEnd performs one operation, or ends the session by closing it or dropping its connection.
-func (w *worker) oneOrEnd(ctx context.Context) error {
+// operateOrEndSession performs one operation, or ends the session by closing it or dropping its connection.
+func (w *worker) operateOrEndSession(ctx context.Context) error {
 	switch n := w.rnd.IntN(3 * lifetime); n {
 	case 0:
 		return errClose
@@ -25,8 +25,8 @@ func (w *worker) oneOrEnd(ctx context.Context) error {
 	return w.operate(ctx)
 }
 
-// look returns an operation that reads a random session's ephemeral.
-func (w *worker) look() Op {
+// readEphemeralOp returns an operation that reads a random session's ephemeral.
+func (w *worker) readEphemeralOp() Op {
 	newest := int(w.numbers.Load())
 	number := 1 + w.rnd.IntN(newest)
 	if w.rnd.IntN(2) == 0 {

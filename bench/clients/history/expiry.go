@@ -11,9 +11,9 @@ import (
 
 // Paths of the expiring znodes, and the TTL.
 const (
-	ExpiringRoot       = Root + "/passing"
-	ContainerChildName = "/child" // name of a container's child
-	TTL                = 3 * time.Second
+	TTLAndContainerRoot = Root + "/passing"
+	ContainerChildName  = "/child" // name of a container's child
+	TTL                 = 3 * time.Second
 )
 
 // createExpiring returns the create request for a TTL znode or a container.
@@ -30,17 +30,17 @@ func (o *Op) createExpiring() wire.Request {
 func (w *worker) nextExpiring() Op {
 	switch {
 	case !w.passes:
-		return w.peek()
-	case w.rnd.IntN(2) == 0 && w.brief.Path != "":
-		return Op{Kind: ReadTTL, Path: w.brief.Path}
-	case w.box.Kind == CreateContainer:
-		return Op{Kind: CreateInContainer, Path: w.box.Path + ContainerChildName}
-	case w.box.Kind == CreateInContainer:
-		return Op{Kind: DeleteInContainer, Path: w.box.Path}
+		return w.staleReadOp()
+	case w.rnd.IntN(2) == 0 && w.lastTTLCreate.Path != "":
+		return Op{Kind: ReadTTL, Path: w.lastTTLCreate.Path}
+	case w.lastContainerOp.Kind == CreateContainer:
+		return Op{Kind: CreateInContainer, Path: w.lastContainerOp.Path + ContainerChildName}
+	case w.lastContainerOp.Kind == CreateInContainer:
+		return Op{Kind: DeleteInContainer, Path: w.lastContainerOp.Path}
 	case w.rnd.IntN(2) == 0:
-		return Op{Kind: CreateContainer, Path: ExpiringRoot + "/" + w.newText()}
+		return Op{Kind: CreateContainer, Path: TTLAndContainerRoot + "/" + w.newText()}
 	}
-	return Op{Kind: CreateTTL, Path: ExpiringRoot + "/" + w.newText()}
+	return Op{Kind: CreateTTL, Path: TTLAndContainerRoot + "/" + w.newText()}
 }
 
 // recordExpiring remembers the outcome of an operation on a TTL znode or a container, which decides the worker's next
@@ -48,14 +48,14 @@ func (w *worker) nextExpiring() Op {
 func (w *worker) recordExpiring(o *Op) {
 	switch o.Kind {
 	case CreateTTL:
-		w.brief = Op{}
-		if o.Outcome == Done {
-			w.brief = *o
+		w.lastTTLCreate = Op{}
+		if o.Outcome == Succeeded {
+			w.lastTTLCreate = *o
 		}
 	case CreateContainer, CreateInContainer, DeleteInContainer:
-		w.box = Op{}
-		if o.Outcome == Done {
-			w.box = *o
+		w.lastContainerOp = Op{}
+		if o.Outcome == Succeeded {
+			w.lastContainerOp = *o
 		}
 	}
 }

@@ -22,18 +22,18 @@ const (
 	CompareAndSet    Kind = "swap"     // compare-and-set: a write of a register if it has a given version
 	Create           Kind = "create"   // creates a znode that no other session creates
 	CreateSequential Kind = "sequence" // creates a sequential znode
-	DeleteOld        Kind = "clear"    // deletes znodes that the worker created earlier, to bound the tree
+	CleanupDelete    Kind = "clear"    // deletes znodes that the worker created earlier, to bound the tree
 
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
 
-	GroupWrite      Kind = "group"  // a multi that writes the same value to all znodes of a group, and creates two new znodes
-	FailingMulti    Kind = "doomed" // a multi like GroupWrite, but its last operation must fail
-	ReadGroupMember Kind = "member" // a read of one znode of a group that multis update together
-	All             Kind = "all"    // a read of all znodes of such a group, in one multiRead
+	AtomicGroupWrite Kind = "group"  // a multi that writes the same value to all znodes of a group, and creates two new znodes
+	FailingMulti     Kind = "doomed" // a multi like AtomicGroupWrite, but its last operation must fail
+	ReadGroupMember  Kind = "member" // a read of one znode of a group that multis update together
+	ReadWholeGroup   Kind = "all"    // a read of all znodes of such a group, in one multiRead
 
-	ReadLists Kind = "gather" // a read of several list znodes in one multiRead, after a sync
-	Append    Kind = "append" // a multi that appends to several list znodes if their versions are unchanged
+	ReadLists  Kind = "gather" // a read of several list znodes in one multiRead, after a sync
+	ListAppend Kind = "append" // a multi that appends to several list znodes if their versions are unchanged
 
 	Increment   Kind = "count"  // increases a counter if it has a given version
 	QuotaCreate Kind = "fill"   // a create in a subtree that has a quota
@@ -52,7 +52,7 @@ const (
 	ReadEphemeral   Kind = "look"  // a read of another session's ephemeral, after a sync
 	Close           Kind = "close" // closes the session
 
-	GuardedWrite Kind = "guard" // a write that succeeds only while the session's lock znode exists
+	LockGuardedWrite Kind = "guard" // a write that succeeds only while the session's lock znode exists
 
 	AddWatch      Kind = "follow" // sets a persistent watch
 	Watch         Kind = "watch"  // a read that sets a watch
@@ -70,19 +70,19 @@ const (
 
 // reads lists the kinds of operations that change nothing, and notes lists the kinds of client-side events.
 var (
-	reads = []Kind{Read, StaleRead, ReadGroupMember, All, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
+	reads = []Kind{Read, StaleRead, ReadGroupMember, ReadWholeGroup, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
 	notes = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
 )
 
-// VersionedKinds are the kinds of operations on registers and counters.
-var VersionedKinds = []Kind{Read, StaleRead, Write, CompareAndSet, Increment}
+// RegisterOpKinds are the kinds of operations on registers and counters.
+var RegisterOpKinds = []Kind{Read, StaleRead, Write, CompareAndSet, Increment}
 
 // Outcome says whether an operation was applied, as far as its client knows.
 type Outcome string
 
 // The possible outcomes of an operation.
 const (
-	Done       Outcome = "done"
+	Succeeded  Outcome = "done"
 	Refused    Outcome = "refused" // the server rejected the operation: a version or existence check failed
 	NotApplied Outcome = "notdone" // the operation was certainly not applied
 	Unknown    Outcome = "unknown" // the operation may have been applied, may be applied later, or never
@@ -114,16 +114,16 @@ type Op struct {
 func (o *Op) IsWrite() bool { return !slices.Contains(reads, o.Kind) && !o.IsEvent() }
 
 // Succeeded reports whether the operation is an acknowledged write.
-func (o *Op) Succeeded() bool { return o.Outcome == Done && o.IsWrite() }
+func (o *Op) Succeeded() bool { return o.Outcome == Succeeded && o.IsWrite() }
 
 // IsEvent reports whether the operation is a client-side event.
 func (o *Op) IsEvent() bool { return slices.Contains(notes, o.Kind) }
 
-// ended sets the outcome from a call's error.
-func (o *Op) ended(err error) {
+// setOutcome sets the outcome from a call's error.
+func (o *Op) setOutcome(err error) {
 	switch {
 	case err == nil, errors.Is(err, wire.NoNode) && slices.Contains([]Kind{ReadEphemeral, ReadTTL, Watch, ReadWatched}, o.Kind):
-		o.Outcome = Done // for a read, NoNode is a valid result and not a failure
+		o.Outcome = Succeeded // for a read, NoNode is a valid result and not a failure
 		return
 	case o.IsWrite() && (errors.Is(err, wire.BadVersion) || errors.Is(err, wire.NoNode)), o.Kind != Create && errors.Is(err, wire.NodeExists):
 		o.Outcome = Refused
@@ -157,8 +157,8 @@ func (h *History) add(o *Op) {
 	*last = append(*last, *o)
 }
 
-// All returns all completed operations, in order of completion.
-func (h *History) All() []Op {
+// Ops returns all completed operations, in order of completion.
+func (h *History) Ops() []Op {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Concat(h.parts...)
@@ -166,14 +166,14 @@ func (h *History) All() []Op {
 
 // Since returns the operations that completed at or after time t, possibly preceded by some earlier ones. It also
 // returns the total number of operations in the history.
-func (h *History) Since(t time.Duration) (late []Op, all int) {
+func (h *History) Since(t time.Duration) (recent []Op, total int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	from := 0
 	for i, p := range h.parts {
-		if all += len(p); p[0].End < t {
+		if total += len(p); p[0].End < t {
 			from = i
 		}
 	}
-	return slices.Concat(h.parts[max(from-1, 0):]...), all
+	return slices.Concat(h.parts[max(from-1, 0):]...), total
 }

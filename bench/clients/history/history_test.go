@@ -17,18 +17,18 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 		err  error
 		want Outcome
 	}{
-		{Write, nil, Done},
+		{Write, nil, Succeeded},
 		{Write, client.ErrConnectionLost, Unknown},
 		{Read, client.ErrConnectionLost, NotApplied},
 		{Write, errors.Join(client.ErrNotSent, client.ErrSessionExpired), NotApplied},
 		{CompareAndSet, wire.BadVersion, Refused},
 		{Create, wire.NodeExists, NotApplied},
-		{GuardedWrite, wire.NoNode, Refused},
-		{ReadEphemeral, wire.NoNode, Done},
+		{LockGuardedWrite, wire.NoNode, Refused},
+		{ReadEphemeral, wire.NoNode, Succeeded},
 		{StaleRead, wire.NoNode, NotApplied},
 	} {
 		o := Op{Kind: c.kind}
-		if o.ended(c.err); o.Outcome != c.want {
+		if o.setOutcome(c.err); o.Outcome != c.want {
 			t.Errorf("%s, %v: %s, not %s", c.kind, c.err, o.Outcome, c.want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 		h.add(&o)
 		times = append(times, o.End)
 	}
-	if got := h.All(); len(got) != len(times) || got[len(got)-1].End != times[len(times)-1] {
+	if got := h.Ops(); len(got) != len(times) || got[len(got)-1].End != times[len(times)-1] {
 		t.Errorf("got %d operations, want %d in order", len(got), len(times))
 	}
 	for _, since := range []int{0, 1, partSize, 3*partSize + 5, 5 * partSize, len(times) - 1} {
@@ -61,7 +61,7 @@ func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 func TestWorker_OneSessionIsPinnedToEachServer(t *testing.T) {
 	c := &Workload{addrs: []string{"a", "b", "c"}}
 	for place, want := range [][]string{{"a"}, {"b"}, {"c"}, {"a", "b", "c"}, {"b", "c", "a"}} {
-		if got := (&worker{Workload: c, place: place, pinned: place < 3}).servers(); !slices.Equal(got, want) {
+		if got := (&worker{Workload: c, index: place, pinned: place < 3}).servers(); !slices.Equal(got, want) {
 			t.Errorf("worker %d: servers = %q, want %q", place, got, want)
 		}
 	}

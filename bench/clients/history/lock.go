@@ -72,10 +72,10 @@ func (w *worker) hold(ctx context.Context, dir string) (string, error) {
 			return "", err
 		}
 	}
-	w.note(Op{Kind: LockAcquired, Path: dir, Result: mine, Czxid: stat.Czxid})
+	w.recordEvent(Op{Kind: LockAcquired, Path: dir, Result: mine, Czxid: stat.Czxid})
 	for range 1 + w.rnd.IntN(maxGuardedWrites) {
-		o, err := w.ask(ctx, Op{Kind: GuardedWrite, Path: dir, Result: mine, Value: mine, Czxid: stat.Czxid})
-		if o.Outcome == Refused || over(err) || ctx.Err() != nil {
+		o, err := w.call(ctx, Op{Kind: LockGuardedWrite, Path: dir, Result: mine, Value: mine, Czxid: stat.Czxid})
+		if o.Outcome == Refused || endsSession(err) || ctx.Err() != nil {
 			return "", cmp.Or(err, errClose) // the session has lost the lock
 		}
 		if w.rnd.IntN(10*maxGuardedWrites) == 0 {
@@ -109,14 +109,14 @@ func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) 
 			}
 		}
 	}
-	if over(err) || ctx.Err() != nil {
+	if endsSession(err) || ctx.Err() != nil {
 		return false, cmp.Or(err, ctx.Err())
 	}
 	return false, nil // the caller rereads the lock queue, even after an error
 }
 
-// guarded returns a write of the znode that the lock protects. The write fails if the session's ephemeral is gone.
-func (o *Op) guarded() wire.Request {
+// guardedWriteRequest returns a write of the znode that the lock protects. The write fails if the session's ephemeral is gone.
+func (o *Op) guardedWriteRequest() wire.Request {
 	return &wire.Multi{Ops: []wire.Request{
 		&wire.Check{Path: o.Result, Version: 0},
 		&wire.SetData{Path: o.Path + guardName, Data: []byte(o.Value), Version: client.AnyVersion}}}

@@ -12,44 +12,44 @@ import (
 // znodes exist or neither.
 
 const (
-	PairsRoot = Root + "/pairs"
-	groups    = 3
+	MultiCreatesRoot = Root + "/pairs"
+	groups           = 3
 )
 
-// GroupMembers are the names of the znodes that one multi updates together.
-var GroupMembers = []string{"/a", "/b", "/c"}
+// GroupZnodeNames are the names of the znodes that one multi updates together.
+var GroupZnodeNames = []string{"/a", "/b", "/c"}
 
 func groupPath(g int) string { return fmt.Sprintf("%s/group%d", Root, g) }
 
 func groupPaths() (paths []string) {
 	for g := range groups {
 		paths = append(paths, groupPath(g))
-		for _, m := range GroupMembers {
+		for _, m := range GroupZnodeNames {
 			paths = append(paths, groupPath(g)+m)
 		}
 	}
 	return paths
 }
 
-// group returns a random operation on a group of znodes that are updated together: a multi, a multi that must fail, or
+// groupOp returns a random operation on a group of znodes that are updated together: a multi, a multi that must fail, or
 // a read of one of the znodes.
-func (w *worker) group() Op {
+func (w *worker) groupOp() Op {
 	path := groupPath(w.rnd.IntN(groups))
 	switch n := w.rnd.IntN(8); n {
 	case 0:
 		return Op{Kind: FailingMulti, Path: path, Value: w.newText()}
 	case 1, 2, 3:
-		return Op{Kind: GroupWrite, Path: path, Value: w.newText()}
+		return Op{Kind: AtomicGroupWrite, Path: path, Value: w.newText()}
 	case 4:
-		return Op{Kind: All, Path: path}
+		return Op{Kind: ReadWholeGroup, Path: path}
 	}
-	return Op{Kind: ReadGroupMember, Path: path + GroupMembers[w.rnd.IntN(len(GroupMembers))]}
+	return Op{Kind: ReadGroupMember, Path: path + GroupZnodeNames[w.rnd.IntN(len(GroupZnodeNames))]}
 }
 
-// all returns a multiRead of all znodes that a multi updates together.
-func (o *Op) all() wire.Request {
+// groupReadRequest returns a multiRead of all znodes that a multi updates together.
+func (o *Op) groupReadRequest() wire.Request {
 	m := &wire.MultiRead{}
-	for _, member := range GroupMembers {
+	for _, member := range GroupZnodeNames {
 		m.Ops = append(m.Ops, &wire.GetData{Path: o.Path + member})
 	}
 	return m
@@ -58,10 +58,10 @@ func (o *Op) all() wire.Request {
 func (o *Op) transaction() wire.Request {
 	const never = 1 << 30 // no znode reaches this version
 	m := &wire.Multi{}
-	for _, member := range GroupMembers {
+	for _, member := range GroupZnodeNames {
 		m.Ops = append(m.Ops, &wire.SetData{Path: o.Path + member, Data: []byte(o.Value), Version: client.AnyVersion})
 	}
-	for _, p := range PairPaths(o) {
+	for _, p := range MultiCreatedPaths(o) {
 		m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: p, ACL: wire.OpenACL})
 	}
 	if o.Kind == FailingMulti {
@@ -70,7 +70,7 @@ func (o *Op) transaction() wire.Request {
 	return m
 }
 
-// PairPaths is the paths of the two znodes that a multi creates.
-func PairPaths(o *Op) []string {
-	return []string{PairsRoot + "/" + o.Value + "a", PairsRoot + "/" + o.Value + "b"}
+// MultiCreatedPaths is the paths of the two znodes that a multi creates.
+func MultiCreatedPaths(o *Op) []string {
+	return []string{MultiCreatesRoot + "/" + o.Value + "a", MultiCreatesRoot + "/" + o.Value + "b"}
 }

@@ -16,10 +16,10 @@ import (
 // they were sent, and none may be skipped.
 
 const (
-	ordered   = Root + "/ordered"
-	batch     = 8  // number of requests that a session pipelines at once
-	cutEvery  = 25 // on average, one in this many batches loses its connection
-	stampEach = 4  // one in this many pipelined requests is a setData; the others are creates
+	ordered         = Root + "/ordered"
+	batch           = 8  // number of requests that a session pipelines at once
+	disconnectEvery = 25 // on average, one in this many batches loses its connection
+	setDataEvery    = 4  // one in this many pipelined requests is a setData; the others are creates
 )
 
 // pipeline sends a batch of requests and waits for all replies, or for the loss of the connection.
@@ -42,18 +42,18 @@ func (w *worker) pipeline(ctx context.Context) error {
 		w.sent++
 		o := &Op{Session: w.number, Server: conn.Server(), Kind: PipelinedCreate, Path: home + "/" + strconv.Itoa(w.sent),
 			ConnNumber: w.conns, SendOrder: w.sent, Start: time.Since(w.StartTime)}
-		if w.sent%stampEach == 0 {
+		if w.sent%setDataEvery == 0 {
 			o.Kind, o.Path, o.Value = PipelinedWrite, home, strconv.Itoa(w.sent)
 		}
 		if !w.send(conn, o, &outstanding) {
 			break
 		}
-		if old := w.sent - kept; old > 0 && old%stampEach != 0 &&
-			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: DeleteOld, Path: home + "/" + strconv.Itoa(old), Start: time.Since(w.StartTime)}, &outstanding) {
+		if old := w.sent - kept; old > 0 && old%setDataEvery != 0 &&
+			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: CleanupDelete, Path: home + "/" + strconv.Itoa(old), Start: time.Since(w.StartTime)}, &outstanding) {
 			break
 		}
 	}
-	if w.rnd.IntN(cutEvery) == 0 {
+	if w.rnd.IntN(disconnectEvery) == 0 {
 		conn.Abandon()
 	}
 	outstanding.Wait()

@@ -24,12 +24,12 @@ func (o *Op) request() wire.Request {
 		return o.create(wire.ModePersistent)
 	case CreateSequential:
 		return o.create(wire.ModePersistentSequential)
-	case All:
-		return o.all()
+	case ReadWholeGroup:
+		return o.groupReadRequest()
 	case ReadLists:
-		return o.gather()
-	case Append:
-		return o.append()
+		return o.listReadRequest()
+	case ListAppend:
+		return o.listAppendRequest()
 	case QuotaList:
 		return &wire.GetChildren{Path: o.Path, WithStat: true}
 	case SetACL:
@@ -42,16 +42,16 @@ func (o *Op) request() wire.Request {
 		return o.create(wire.ModeEphemeral)
 	case QuotaDelete, DeleteWatched, DeleteInContainer:
 		return &wire.Delete{Path: o.Path, Version: client.AnyVersion}
-	case DeleteOld:
+	case CleanupDelete:
 		m := &wire.Multi{}
-		for _, p := range o.clears() {
+		for _, p := range o.cleanupPaths() {
 			m.Ops = append(m.Ops, &wire.Delete{Path: p, Version: client.AnyVersion})
 		}
 		return m
-	case GroupWrite, FailingMulti:
+	case AtomicGroupWrite, FailingMulti:
 		return o.transaction()
-	case GuardedWrite:
-		return o.guarded()
+	case LockGuardedWrite:
+		return o.guardedWriteRequest()
 	case AddWatch:
 		return &wire.AddWatch{Path: o.Path, Mode: follows[o.Value]}
 	case Watch, ReadWatched:
@@ -75,53 +75,53 @@ func (o *Op) create(mode wire.CreateMode) wire.Request {
 	return &wire.Create{Kind: wire.OpCreate2, Path: o.Path, Data: []byte(o.Value), ACL: acl, Mode: mode}
 }
 
-// learn sets the operation's results from its reply.
-func (o *Op) learn(r *client.Reply) error {
+// recordReply sets the operation's results from its reply.
+func (o *Op) recordReply(r *client.Reply) error {
 	o.ReplyZxid = max(r.Zxid, 0)
 	body, err := r.Body()
 	switch b := body.(type) {
 	case *wire.DataReply:
 		o.Result = string(b.Data)
-		o.show(&b.Stat)
+		o.recordStat(&b.Stat)
 	case *wire.StatReply:
-		o.show(&b.Stat)
+		o.recordStat(&b.Stat)
 	case *wire.PathStatReply:
 		o.Result = b.Path
-		o.show(&b.Stat)
+		o.recordStat(&b.Stat)
 	case *wire.NamesStatReply:
 		o.Version, o.Zxid, o.Czxid = b.Stat.Cversion, b.Stat.Pzxid, b.Stat.Czxid
 		if o.Kind == QuotaList {
 			o.Result = strings.Join(b.Names, " ")
 		}
 	case *wire.MultiReply:
-		err = o.parts(b.Results)
+		err = o.recordMultiResults(b.Results)
 	}
-	o.ended(err)
+	o.setOutcome(err)
 	return err
 }
 
-// show copies the fields of a znode's Stat into the operation's results.
-func (o *Op) show(s *wire.Stat) {
+// recordStat copies the fields of a znode's Stat into the operation's results.
+func (o *Op) recordStat(s *wire.Stat) {
 	o.Version, o.Zxid = s.Version, s.Mzxid
 	if o.Kind == SetACL {
 		o.Version = s.Aversion
 	}
-	if o.Kind != GuardedWrite {
+	if o.Kind != LockGuardedWrite {
 		o.Czxid = s.Czxid
 	}
 }
 
-// parts records the results of a multi's operations, and returns the error of the operation that failed.
-func (o *Op) parts(results []wire.Result) error {
+// recordMultiResults records the results of a multi's operations, and returns the error of the operation that failed.
+func (o *Op) recordMultiResults(results []wire.Result) error {
 	for i, r := range results {
 		if r.Err != wire.OK && r.Err != wire.RuntimeInconsistency {
 			return fmt.Errorf("operation %d: %w", i, r.Err)
 		}
 		switch b := r.Body.(type) {
 		case *wire.StatReply:
-			o.show(&b.Stat)
+			o.recordStat(&b.Stat)
 		case *wire.DataReply:
-			o.show(&b.Stat)
+			o.recordStat(&b.Stat)
 			o.Result = strings.TrimPrefix(o.Result+" "+string(b.Data), " ")
 		}
 	}
@@ -131,9 +131,9 @@ func (o *Op) parts(results []wire.Result) error {
 // synced lists the kinds of reads before which a worker sends a sync.
 var synced = []Kind{Read, ReadLists, ReadEphemeral}
 
-// ask sends an operation's request and waits for the reply. The connection's reader goroutine records the operation, so
+// call sends an operation's request and waits for the reply. The connection's reader goroutine records the operation, so
 // the history has a session's replies and events in arrival order.
-func (w *worker) ask(ctx context.Context, o Op) (Op, error) {
+func (w *worker) call(ctx context.Context, o Op) (Op, error) {
 	o.Session = w.number
 	conn, err := w.session.Wait(ctx)
 	if err == nil {
@@ -150,20 +150,20 @@ func (w *worker) ask(ctx context.Context, o Op) (Op, error) {
 			return o, err
 		}
 	}
-	o.ended(err)
+	o.setOutcome(err)
 	w.History.add(&o)
 	return o, err
 }
 
 // answered handles a reply and adds the operation to the history.
 func (w *worker) answered(o *Op, r *client.Reply) error {
-	err := o.learn(r)
+	err := o.recordReply(r)
 	w.History.add(o)
 	return err
 }
 
-// note adds a client-side event, such as a fired watch or a lost connection, to the history.
-func (w *worker) note(o Op) {
-	o.Session, o.Start, o.Outcome = w.number, time.Since(w.StartTime), Done
+// recordEvent adds a client-side event, such as a fired watch or a lost connection, to the history.
+func (w *worker) recordEvent(o Op) {
+	o.Session, o.Start, o.Outcome = w.number, time.Since(w.StartTime), Succeeded
 	w.History.add(&o)
 }

@@ -13,25 +13,25 @@ import (
 // switches to new lists every registerPeriod.
 
 const (
-	ListsPerPeriod = 3    // number of list znodes in use at a time
-	EmptyList      = "[]" // an empty EDN list; elements are separated by commas, so that list data never contain a space
+	ConcurrentListZnodes = 3    // number of list znodes in use at a time
+	EmptyEDNList         = "[]" // an empty EDN list; elements are separated by commas, so that list data never contain a space
 )
 
 func listPath(period, k int) string { return fmt.Sprintf("%s/list%d-%d", Root, period, k) }
 
 // transact reads two list znodes atomically and, three times out of four, appends to both in one multi.
 func (w *worker) transact(ctx context.Context) error {
-	period, first := w.period(), w.rnd.IntN(ListsPerPeriod)
-	o, err := w.ask(ctx, Op{Kind: ReadLists, Path: listPath(period, first) + " " + listPath(period, (first+1)%ListsPerPeriod)})
-	if o.Outcome != Done || w.rnd.IntN(4) == 0 {
+	period, first := w.period(), w.rnd.IntN(ConcurrentListZnodes)
+	o, err := w.call(ctx, Op{Kind: ReadLists, Path: listPath(period, first) + " " + listPath(period, (first+1)%ConcurrentListZnodes)})
+	if o.Outcome != Succeeded || w.rnd.IntN(4) == 0 {
 		return err
 	}
-	_, err = w.ask(ctx, Op{Kind: Append, Path: o.Path, Result: o.Result, Value: w.newText()})
+	_, err = w.call(ctx, Op{Kind: ListAppend, Path: o.Path, Result: o.Result, Value: w.newText()})
 	return err
 }
 
-// gather returns a multiRead of several list znodes.
-func (o *Op) gather() wire.Request {
+// listReadRequest returns a multiRead of several list znodes.
+func (o *Op) listReadRequest() wire.Request {
 	m := &wire.MultiRead{}
 	for _, path := range strings.Fields(o.Path) {
 		m.Ops = append(m.Ops, &wire.GetData{Path: path})
@@ -39,17 +39,17 @@ func (o *Op) gather() wire.Request {
 	return m
 }
 
-// append returns a multi that appends to lists, on condition that they are unchanged since the session read them.
-func (o *Op) append() wire.Request {
+// listAppendRequest returns a multi that appends to lists, on condition that they are unchanged since the session read them.
+func (o *Op) listAppendRequest() wire.Request {
 	m, was := &wire.Multi{}, strings.Fields(o.Result)
 	for i, path := range strings.Fields(o.Path) {
-		m.Ops = append(m.Ops, &wire.SetData{Path: path, Data: []byte(AppendToList(was[i], o.Value)), Version: elements(was[i])})
+		m.Ops = append(m.Ops, &wire.SetData{Path: path, Data: []byte(AppendToEDNList(was[i], o.Value)), Version: elements(was[i])})
 	}
 	return m
 }
 
-// AppendToList returns an EDN list with one element appended.
-func AppendToList(list, element string) string {
+// AppendToEDNList returns an EDN list with one element appended.
+func AppendToEDNList(list, element string) string {
 	list = strings.TrimSuffix(list, "]")
 	if list != "[" {
 		list += ","
@@ -58,7 +58,7 @@ func AppendToList(list, element string) string {
 }
 
 func elements(list string) int32 {
-	if list == EmptyList {
+	if list == EmptyEDNList {
 		return 0
 	}
 	return int32(strings.Count(list, ",")) + 1

@@ -28,8 +28,8 @@ const (
 // follows are the modes of persistent watches, by name.
 var follows = map[string]wire.AddWatchMode{"persistent": wire.WatchPersistent, "recursive": wire.WatchPersistentRecursive}
 
-// EventNames are the names of watch events in the history.
-var EventNames = map[wire.EventType]string{wire.EventNodeCreated: "created", wire.EventNodeDeleted: "deleted",
+// WatchEventNames are the names of watch events in the history.
+var WatchEventNames = map[wire.EventType]string{wire.EventNodeCreated: "created", wire.EventNodeDeleted: "deleted",
 	wire.EventNodeDataChanged: "changed", wire.EventNodeChildrenChanged: "children"}
 
 func watchedPaths() []string {
@@ -46,11 +46,11 @@ func subject(dir string, i int) string { return fmt.Sprintf("%s/%d", dir, i) }
 func (w *worker) watch(ctx context.Context) error {
 	if !w.ready {
 		for i := range subjects {
-			if _, err := w.ask(ctx, Op{Kind: AddWatch, Path: subject(followed, i), Value: "persistent"}); err != nil {
+			if _, err := w.call(ctx, Op{Kind: AddWatch, Path: subject(followed, i), Value: "persistent"}); err != nil {
 				return err
 			}
 		}
-		_, err := w.ask(ctx, Op{Kind: AddWatch, Path: below, Value: "recursive"})
+		_, err := w.call(ctx, Op{Kind: AddWatch, Path: below, Value: "recursive"})
 		w.ready = err == nil
 		return err
 	}
@@ -68,6 +68,6 @@ func (w *worker) watch(ctx context.Context) error {
 	if o.Kind == ReadWatched && (dir == once || dir == parent) && w.rnd.IntN(2) == 0 {
 		o.Kind = Watch
 	}
-	_, err := w.ask(ctx, o)
+	_, err := w.call(ctx, o)
 	return err
 }

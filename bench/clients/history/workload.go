@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	Root           = "/chaos"
-	SequenceParent = Root + "/numbered" // parent of the sequential znodes
-	SessionTimeout = 10 * time.Second
-	shortTimeout   = 4 * time.Second        // timeout of the sessions that often expire: two ticks, the minimum
-	connectTimeout = 200 * time.Millisecond // timeout for connecting to one server, after which the session tries the next
-	retryPause     = 10 * time.Millisecond
-	closeTime      = 20 * time.Second // the longest wait for the reply to a close
+	Root                  = "/chaos"
+	SequentialZnodeParent = Root + "/numbered" // parent of the sequential znodes
+	SessionTimeout        = 10 * time.Second
+	shortTimeout          = 4 * time.Second        // timeout of the sessions that often expire: two ticks, the minimum
+	connectTimeout        = 200 * time.Millisecond // timeout for connecting to one server, after which the session tries the next
+	retryPause            = 10 * time.Millisecond
+	closeTime             = 20 * time.Second // the longest wait for the reply to a close
 	// The workload uses this many register znodes at a time, and switches to new registers and lists every
 	// registerPeriod, because checking a long history of one register takes too long.
 	registers      = 4
@@ -33,15 +33,15 @@ const (
 
 // workerRole describes a group of workers that perform the same kind of operations, such as taking locks.
 type workerRole struct {
-	many    int           // number of workers; the first role uses Options.Sessions instead
-	timeout time.Duration // session timeout of these workers
-	paces   int           // time between two steps of a worker, as a multiple of Options.OpInterval
-	step    func(*worker, context.Context) error
+	count          int           // number of workers; the first role uses Options.Sessions instead
+	timeout        time.Duration // session timeout of these workers
+	intervalFactor int           // time between two steps of a worker, as a multiple of Options.OpInterval
+	step           func(*worker, context.Context) error
 }
 
 var duties = []workerRole{
 	{0, SessionTimeout, 1, (*worker).operate},
-	{2, shortTimeout, 1, (*worker).oneOrEnd},
+	{2, shortTimeout, 1, (*worker).operateOrEndSession},
 	{2, SessionTimeout, 10, (*worker).pipeline},
 	{3, shortTimeout, 5, (*worker).lock},
 	{3, shortTimeout, 5, (*worker).candidate},
@@ -74,11 +74,11 @@ type Workload struct {
 
 // Options configure the client load of a chaos run.
 type Options struct {
-	Seed        uint64
-	Sessions    int           // number of sessions that send one request at a time; sessions for locks, watches and pipelining come on top
-	OpInterval  time.Duration // the shortest time between two operations of a session
-	Duration    time.Duration // expected duration of the run
-	CheckExpiry bool          // the servers support TTL znodes, and their clocks do not jump
+	Seed                uint64
+	Sessions            int           // number of sessions that send one request at a time; sessions for locks, watches and pipelining come on top
+	OpInterval          time.Duration // the shortest time between two operations of a session
+	Duration            time.Duration // expected duration of the run
+	UseTTLAndContainers bool          // the servers support TTL znodes, and their clocks do not jump
 	// LinearizableReads says that the servers guarantee linearizable reads. The workload then sends no sync before its
 	// reads, but they are checked as if it did.
 	LinearizableReads bool
@@ -86,7 +86,7 @@ type Options struct {
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
-	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.CheckExpiry, noSync: o.LinearizableReads, periods: int(2*o.Duration/registerPeriod) + 1}
+	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads, periods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("prepare the tree: %w", err)
 	}
@@ -97,10 +97,10 @@ func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
 	for i := range duties {
 		d := duties[i]
 		if i == 0 {
-			d.many = o.Sessions
+			d.count = o.Sessions
 		}
-		for range d.many {
-			w := &worker{Workload: c, workerRole: d, place: place, pinned: i == 0 && place < len(addrs), rnd: rand.New(rand.NewPCG(o.Seed, uint64(place)+1))}
+		for range d.count {
+			w := &worker{Workload: c, workerRole: d, index: place, pinned: i == 0 && place < len(addrs), rnd: rand.New(rand.NewPCG(o.Seed, uint64(place)+1))}
 			c.works.Go(func() { c.fail(w.work(ctx)) })
 			place++
 		}
@@ -114,7 +114,7 @@ func (c *Workload) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	paths := []string{Root, Root + "/made", SequenceParent, lives, ordered, PairsRoot, QuotaParent, CounterPath, ExpiringRoot}
+	paths := []string{Root, Root + "/made", SequentialZnodeParent, lives, ordered, MultiCreatesRoot, QuotaLimitedPath, CounterPath, TTLAndContainerRoot}
 	paths = slices.Concat(paths, groupPaths(), lockPaths(), watchedPaths(), quotaPaths())
 	for _, p := range paths {
 		var data []byte
@@ -130,12 +130,12 @@ func (c *Workload) prepare(ctx context.Context) error {
 		for k := range registers {
 			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: registerPath(period, k), ACL: wire.OpenACL})
 		}
-		for k := range ListsPerPeriod {
-			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: listPath(period, k), Data: []byte(EmptyList), ACL: wire.OpenACL})
+		for k := range ConcurrentListZnodes {
+			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: listPath(period, k), Data: []byte(EmptyEDNList), ACL: wire.OpenACL})
 		}
 		reply, err := conn.Do(ctx, m)
 		if err == nil {
-			err = new(Op).learn(&reply)
+			err = new(Op).recordReply(&reply)
 		}
 		if err != nil {
 			return errors.Join(err, conn.Close(ctx))
@@ -157,7 +157,7 @@ func (c *Workload) fail(err error) {
 func (c *Workload) Stop() ([]Op, error) {
 	c.cancel()
 	c.works.Wait()
-	return c.History.All(), c.failed
+	return c.History.Ops(), c.failed
 }
 
 // worker performs one kind of operations (its workerRole), with one session at a time. When a session ends, the worker
@@ -165,23 +165,23 @@ func (c *Workload) Stop() ([]Op, error) {
 type worker struct {
 	*Workload
 	workerRole workerRole
-	place      int  // number of the worker, from 0
+	index      int  // number of the worker, from 0
 	pinned     bool // the worker's sessions always connect to the same server
 	rnd        *rand.Rand
 	made       int      // number of unique values that newText has returned
 	own        []string // paths that the worker has created and will delete, the oldest first
 
 	// State of the current session.
-	session *client.Session
-	number  int
-	brief   Op               // the create of the session's latest TTL znode
-	box     Op               // the latest operation on the session's current container
-	seen    map[string]int32 // last known versions of registers and the counter
-	fired   chan struct{}    // gets a value when a watch fires
-	conn    *client.Conn     // the connection of the last pipelined requests
-	conns   int              // number of connections on which the session has pipelined requests
-	sent    int              // number of pipelined requests
-	ready   bool             // the role's own znodes or watches are set up
+	session         *client.Session
+	number          int
+	lastTTLCreate   Op               // the create of the session's latest TTL znode
+	lastContainerOp Op               // the latest operation on the session's current container
+	seen            map[string]int32 // last known versions of registers and the counter
+	fired           chan struct{}    // gets a value when a watch fires
+	conn            *client.Conn     // the connection of the last pipelined requests
+	conns           int              // number of connections on which the session has pipelined requests
+	sent            int              // number of pipelined requests
+	ready           bool             // the role's own znodes or watches are set up
 }
 
 func (w *worker) work(ctx context.Context) error {
@@ -196,12 +196,12 @@ func (w *worker) work(ctx context.Context) error {
 // runSession opens a session, performs the role's steps with it, and ends it.
 func (w *worker) runSession(ctx context.Context) error {
 	w.number, w.seen, w.fired = int(w.numbers.Add(1)), make(map[string]int32), make(chan struct{}, 1)
-	w.conn, w.conns, w.sent, w.ready, w.brief, w.box = nil, 0, 0, false, Op{}, Op{}
+	w.conn, w.conns, w.sent, w.ready, w.lastTTLCreate, w.lastContainerOp = nil, 0, 0, false, Op{}, Op{}
 	options := client.Options{Servers: w.servers(), SessionTimeout: w.workerRole.timeout, ConnectTimeout: connectTimeout,
 		RetryPause: retryPause, OnEvent: w.event}
 	session, err := client.Open(options, func(s client.State) {
 		if s == client.Connecting {
-			w.note(Op{Kind: ConnectionLost})
+			w.recordEvent(Op{Kind: ConnectionLost})
 		}
 	})
 	if err != nil {
@@ -209,8 +209,8 @@ func (w *worker) runSession(ctx context.Context) error {
 	}
 	w.session = session
 	if conn, err := session.Wait(ctx); err == nil {
-		_, err = w.ask(ctx, Op{Kind: CreateEphemeral, Path: fmt.Sprintf("%s/%d", lives, w.number), Timeout: conn.SessionTimeout()})
-		for tick := time.NewTicker(time.Duration(w.workerRole.paces) * w.pace); ctx.Err() == nil && !over(err); <-tick.C {
+		_, err = w.call(ctx, Op{Kind: CreateEphemeral, Path: fmt.Sprintf("%s/%d", lives, w.number), Timeout: conn.SessionTimeout()})
+		for tick := time.NewTicker(time.Duration(w.workerRole.intervalFactor) * w.pace); ctx.Err() == nil && !endsSession(err); <-tick.C {
 			if w.rnd.IntN(changeServerEvery) == 0 {
 				w.changeServer(ctx)
 			}
@@ -222,8 +222,8 @@ func (w *worker) runSession(ctx context.Context) error {
 	return nil
 }
 
-// over reports whether a step's error ends the session.
-func over(err error) bool {
+// endsSession reports whether a step's error ends the session.
+func endsSession(err error) bool {
 	return errors.Is(err, client.ErrSessionExpired) || errors.Is(err, errClose) || errors.Is(err, errDrop)
 }
 
@@ -240,17 +240,17 @@ func (w *worker) leave(ctx context.Context, last error) error {
 	defer w.session.Abandon()
 	switch {
 	case errors.Is(last, client.ErrSessionExpired):
-		w.note(Op{Kind: SessionExpired})
+		w.recordEvent(Op{Kind: SessionExpired})
 		return nil
 	case errors.Is(last, errDrop):
 		w.session.Abandon()
-		w.note(Op{Kind: DropConnection})
+		w.recordEvent(Op{Kind: DropConnection})
 		return nil
 	}
 	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTime)
 	defer cancel()
 	// If the close fails because the connection is lost, the session expires later.
-	_, err := w.ask(late, Op{Kind: Close})
+	_, err := w.call(late, Op{Kind: Close})
 	if err == nil || ctx.Err() == nil || errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLost) {
 		return nil
 	}
@@ -261,7 +261,7 @@ func (w *worker) leave(ctx context.Context, last error) error {
 // sessions could end up on one unresponsive server, and the measured write outage would only reflect the clients'
 // timeout.
 func (w *worker) servers() []string {
-	first := w.place % len(w.addrs)
+	first := w.index % len(w.addrs)
 	if w.pinned {
 		return w.addrs[first : first+1]
 	}
@@ -270,7 +270,7 @@ func (w *worker) servers() []string {
 
 // event handles the event of a watch, on the goroutine that reads the connection.
 func (w *worker) event(e wire.WatchEvent) {
-	w.note(Op{Kind: WatchFired, Path: e.Path, Value: EventNames[e.Type]})
+	w.recordEvent(Op{Kind: WatchFired, Path: e.Path, Value: WatchEventNames[e.Type]})
 	select {
 	case w.fired <- struct{}{}:
 	default:
@@ -283,18 +283,18 @@ var mix = []struct {
 	plan  func(*worker) Op
 }{
 	{16, func(w *worker) Op { return Op{Kind: Read, Path: w.register()} }},
-	{14, (*worker).peek},
+	{14, (*worker).staleReadOp},
 	{15, func(w *worker) Op { return Op{Kind: Write, Path: w.register(), Value: w.newText()} }},
-	{15, (*worker).swap},
+	{15, (*worker).compareAndSetOp},
 	{6, func(w *worker) Op { return Op{Kind: Create, Path: Root + "/made/" + w.newText()} }},
 	{4, func(w *worker) Op {
-		return Op{Kind: CreateSequential, Path: SequenceParent + "/n-", Value: w.newText()}
+		return Op{Kind: CreateSequential, Path: SequentialZnodeParent + "/n-", Value: w.newText()}
 	}},
-	{6, (*worker).look},
-	{8, (*worker).group},
-	{8, (*worker).fill},
-	{4, (*worker).count},
-	{2, (*worker).permit},
+	{6, (*worker).readEphemeralOp},
+	{8, (*worker).groupOp},
+	{8, (*worker).quotaOp},
+	{4, (*worker).counterOp},
+	{2, (*worker).setACLOp},
 	{2, (*worker).nextExpiring},
 }
 
@@ -304,25 +304,25 @@ func (w *worker) operate(ctx context.Context) error {
 	if len(w.own) > kept {
 		oldest := w.own[0]
 		w.own = w.own[1:]
-		_, err := w.ask(ctx, Op{Kind: DeleteOld, Path: oldest})
+		_, err := w.call(ctx, Op{Kind: CleanupDelete, Path: oldest})
 		return err
 	}
 	n, i := w.rnd.IntN(100), 0
 	for ; n >= mix[i].often; i++ {
 		n -= mix[i].often
 	}
-	o, err := w.ask(ctx, mix[i].plan(w))
-	if o.Outcome == Done && slices.Contains(VersionedKinds, o.Kind) {
+	o, err := w.call(ctx, mix[i].plan(w))
+	if o.Outcome == Succeeded && slices.Contains(RegisterOpKinds, o.Kind) {
 		w.seen[o.Path] = o.Version
 	}
 	w.recordExpiring(&o)
-	if path := o.CleanupPath(); path != "" && (o.Outcome == Done || o.Outcome == Unknown) {
+	if path := o.CleanupPath(); path != "" && (o.Outcome == Succeeded || o.Outcome == Unknown) {
 		w.own = append(w.own, path)
 	}
 	return err
 }
 
-func (w *worker) peek() Op { return Op{Kind: StaleRead, Path: w.register()} }
+func (w *worker) staleReadOp() Op { return Op{Kind: StaleRead, Path: w.register()} }
 
 // period returns the index of the current time period. Each period has its own registers and lists.
 func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerPeriod), w.periods-1) }
@@ -330,8 +330,8 @@ func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerP
 // register returns the path of a random register znode among those currently in use.
 func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(registers)) }
 
-// swap returns a compare-and-set of a register, conditional on this session's last read.
-func (w *worker) swap() Op {
+// compareAndSetOp returns a compare-and-set of a register, conditional on this session's last read.
+func (w *worker) compareAndSetOp() Op {
 	path := w.register()
 	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), ExpectedVersion: w.seen[path]}
 }

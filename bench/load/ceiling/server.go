@@ -20,18 +20,18 @@ const (
 
 // Server answers every request with a canned reply.
 type Server struct {
-	journal *journal
-	value   []byte               // the reply to every getData
-	family  *wire.NamesStatReply // the reply to every getChildren
-	watches watches
-	zxid    atomic.Uint64
-	session atomic.Int64
+	journal       *journal
+	value         []byte               // the reply to every getData
+	childrenReply *wire.NamesStatReply // the reply to every getChildren
+	watches       watches
+	zxid          atomic.Uint64
+	session       atomic.Int64
 }
 
 // Open returns a baseline server. It keeps a journal file in dir, replicated to the given peers. The two numbers are
 // sizes in bytes: of the journal file, and of the data in each getData reply.
-func Open(dir string, journal int64, value int, peers ...string) (*Server, error) {
-	j, err := openJournal(dir, journal)
+func Open(dir string, journalBytes int64, valueBytes int, peers ...string) (*Server, error) {
+	j, err := openJournal(dir, journalBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -40,9 +40,9 @@ func Open(dir string, journal int64, value int, peers ...string) (*Server, error
 			return nil, errors.Join(err, j.file.Close())
 		}
 	}
-	s := &Server{journal: j, value: make([]byte, value), family: &wire.NamesStatReply{}}
+	s := &Server{journal: j, value: make([]byte, valueBytes), childrenReply: &wire.NamesStatReply{}}
 	for i := range NumChildren {
-		s.family.Names = append(s.family.Names, ChildName(i))
+		s.childrenReply.Names = append(s.childrenReply.Names, ChildName(i))
 	}
 	return s, nil
 }
@@ -83,9 +83,9 @@ func (s *Server) Serve(l net.Listener) error {
 
 var errJournal = errors.New("journal failed")
 
-// turn holds the state of one batch of a connection's requests: the frames of one socket read, which are answered
+// requestBatch holds the state of one batch of a connection's requests: the frames of one socket read, which are answered
 // together.
-type turn struct {
+type requestBatch struct {
 	socket net.Conn
 	writes []byte        // the frames of writes
 	set    []string      // paths of the setData requests; not recorded while there are no watches
@@ -99,7 +99,7 @@ func (s *Server) converse(socket net.Conn) error {
 		return err
 	}
 	defer s.watches.forget(socket)
-	t := turn{socket: socket, out: wire.NewEncoder(nil)}
+	t := requestBatch{socket: socket, out: wire.NewEncoder(nil)}
 	for !t.last {
 		t.writes, t.set = t.writes[:0], t.set[:0]
 		t.out.Reset()
@@ -113,7 +113,7 @@ func (s *Server) converse(socket net.Conn) error {
 				return fmt.Errorf("%w: %w", errJournal, err)
 			}
 			for _, path := range t.set {
-				s.watches.tell(path)
+				s.watches.fire(path)
 			}
 		}
 		if _, err := socket.Write(t.out.Bytes()); err != nil {
@@ -148,7 +148,7 @@ func (s *Server) hello(socket net.Conn, in *bufio.Reader) error {
 }
 
 // next reads one request, and appends its reply to the current batch of replies.
-func (s *Server) next(in *bufio.Reader, t *turn) error {
+func (s *Server) next(in *bufio.Reader, t *requestBatch) error {
 	frame, err := peekFrame(in)
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (s *Server) body(op wire.OpCode, d *wire.Decoder) (wire.Body, error) {
 		path := d.String()
 		return &wire.PathReply{Path: path}, d.Err()
 	case wire.OpGetChildren2:
-		return s.family, nil
+		return s.childrenReply, nil
 	case wire.OpSync:
 		path := d.String()
 		return &wire.PathReply{Path: path}, d.Err()
@@ -196,7 +196,7 @@ func (s *Server) body(op wire.OpCode, d *wire.Decoder) (wire.Body, error) {
 }
 
 // watch sets the watch that a getData asks for, and notes the path of a setData, whose watches fire once it is durable.
-func (s *Server) watch(op wire.OpCode, frame []byte, t *turn) {
+func (s *Server) watch(op wire.OpCode, frame []byte, t *requestBatch) {
 	d := wire.NewDecoder(frame[4+wire.RequestHeaderSize:])
 	switch {
 	case op == wire.OpGetData && frame[len(frame)-1] != 0:

@@ -55,9 +55,9 @@ func (w *watches) take(path string) []net.Conn {
 	return conns
 }
 
-// tell fires the watches on a path: it writes a NodeDataChanged event to each watching connection in turn. It ignores
+// fire fires the watches on a path: it writes a NodeDataChanged event to each watching connection in turn. It ignores
 // write errors, since the connection's reading goroutine notices a broken connection.
-func (w *watches) tell(path string) {
+func (w *watches) fire(path string) {
 	conns := w.take(path)
 	if len(conns) == 0 {
 		return

@@ -49,7 +49,7 @@ func Start(ctx context.Context, dir string, n int, enter func() error) (_ *Clust
 			err = errors.Join(fmt.Errorf("start etcd: %w", err), c.Kill())
 		}
 	}()
-	if c.ports, err = servers.FreePorts(2 * n); err != nil {
+	if c.ports, err = servers.ReserveFreePorts(2 * n); err != nil {
 		return nil, err
 	}
 	var initial []string
@@ -88,7 +88,7 @@ func (c *Cluster) spawn(cmd *exec.Cmd, logPath string, enter func() error) error
 	}
 	defer log.Close() // the child has its own descriptor
 	cmd.Stdout, cmd.Stderr = log, log
-	child, err := subprocess.SpawnFrom(enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(enter, cmd)
 	if err != nil {
 		return err
 	}

@@ -24,8 +24,8 @@ type conn struct {
 }
 
 // Dialer returns a function that connects from a local address.
-func Dialer(from string) func(ctx context.Context, address string) (net.Conn, error) {
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: dialTimeout}
+func Dialer(localAddr string) func(ctx context.Context, address string) (net.Conn, error) {
+	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(localAddr)}, Timeout: dialTimeout}
 	return func(ctx context.Context, address string) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
 }
 

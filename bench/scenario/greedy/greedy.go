@@ -14,18 +14,18 @@ import (
 	"troupe/wire"
 )
 
-// Command is the subcommand of "troupe bench" that calls RunLoad.
+// Command is the subcommand of "troupe bench" that calls RunWorkload.
 const Command = "greedy-client"
 
-// Load is a request pattern of a client application that sends as fast as the servers accept.
-type Load struct {
+// Workload is a request pattern of a client application that sends as fast as the servers accept.
+type Workload struct {
 	Name     string
 	Sessions int
 	run      func(r *runner, session int) error
 }
 
-// Loads lists the request patterns that most often overload an ensemble.
-var Loads = []Load{
+// Workloads lists the request patterns that most often overload an ensemble.
+var Workloads = []Workload{
 	{"long-lists", 50, pipeline(4, func(int) wire.Request { return &wire.GetChildren{Path: "/greedy/long"} })},
 	{"big-reads", 50, pipeline(10, func(int) wire.Request { return &wire.GetData{Path: "/greedy/big"} })},
 	{"big-writes", 50, pipeline(1, func(int) wire.Request { return set("/greedy/big", 1_000_000) })},
@@ -36,8 +36,8 @@ var Loads = []Load{
 	{"herd", 2000, herd},
 }
 
-// SaturatingLoads are loads with which even ten sessions can saturate a server.
-var SaturatingLoads = []Load{
+// SaturatingWorkloads are loads with which even ten sessions can saturate a server.
+var SaturatingWorkloads = []Workload{
 	{"reads", 0, pipeline(500, func(int) wire.Request { return &wire.GetData{Path: "/greedy/empty"} })},
 	{"writes", 0, pipeline(200, func(int) wire.Request { return set("/greedy/small", 100) })},
 }
@@ -100,12 +100,12 @@ func (r *runner) open(session int) (*conn, error) {
 	return c, err
 }
 
-// RunLoad runs the named load from a local address, with its sessions spread over the servers. It writes a line when
+// RunWorkload runs the named load from a local address, with its sessions spread over the servers. It writes a line when
 // all sessions are connected, and then answers each input line with the number of operations so far. It returns when
 // the input ends or a session fails; the process must then exit.
-func RunLoad(name string, sessions int, from string, servers []string, in io.Reader, out io.Writer) error {
-	var load *Load
-	for _, l := range append(Loads[:len(Loads):len(Loads)], SaturatingLoads...) {
+func RunWorkload(name string, sessions int, localAddr string, servers []string, in io.Reader, out io.Writer) error {
+	var load *Workload
+	for _, l := range append(Workloads[:len(Workloads):len(Workloads)], SaturatingWorkloads...) {
 		if l.Name == name {
 			load = &l
 		}
@@ -113,7 +113,7 @@ func RunLoad(name string, sessions int, from string, servers []string, in io.Rea
 	if load == nil || len(servers) == 0 {
 		return fmt.Errorf("want servers and a known load, not %q", name)
 	}
-	r := &runner{from: from, servers: servers, started: make(chan struct{}), begin: make(chan struct{})}
+	r := &runner{from: localAddr, servers: servers, started: make(chan struct{}), begin: make(chan struct{})}
 	ended := make(chan error, sessions+1)
 	for i := range sessions {
 		go func() { ended <- load.run(r, i) }()

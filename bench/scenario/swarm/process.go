@@ -42,7 +42,7 @@ func Start(self string, p Plan) (*Swarm, error) {
 	for left := (p.Sessions + maxPerProcess - 1) / maxPerProcess; left > 0; left-- {
 		part := p
 		part.Sessions = p.Sessions / left
-		p.First, p.Sessions = p.First+part.Sessions, p.Sessions-part.Sessions
+		p.FirstSession, p.Sessions = p.FirstSession+part.Sessions, p.Sessions-part.Sessions
 		if err := s.spawn(self, part); err != nil {
 			return nil, errors.Join(fmt.Errorf("start a client process: %w", err), s.Stop())
 		}
@@ -78,7 +78,7 @@ func (s *Swarm) spawn(self string, p Plan) error {
 
 // Status queries all child processes, and returns the sum of their counters.
 func (s *Swarm) Status() (Status, error) {
-	sum := Status{Ready: make([]int, s.servers)}
+	sum := Status{ReadyByServer: make([]int, s.servers)}
 	for _, p := range s.processes {
 		if _, err := p.ask.WriteString("\n"); err != nil {
 			return sum, fmt.Errorf("a client process has ended: %w", err)
@@ -103,13 +103,13 @@ func (s *Swarm) Await(ctx context.Context, done func(*Status) bool) (Status, err
 		if err != nil || done(&now) {
 			return now, err
 		}
-		for i, n := range [...]int{now.TotalReady() + now.Expired, now.Registered, now.Events} {
+		for i, n := range [...]int{now.ReadySessions() + now.ExpiredSessions, now.RegisteredWatches, now.FiredWatches} {
 			if n > best[i] {
 				best[i], progressed = n, time.Now()
 			}
 		}
 		if time.Since(progressed) > stallTimeout {
-			return now, fmt.Errorf("%w: %d are ready, %d have expired; last error: %s", ErrStalled, now.TotalReady(), now.Expired, now.LastError)
+			return now, fmt.Errorf("%w: %d are ready, %d have expired; last error: %s", ErrStalled, now.ReadySessions(), now.ExpiredSessions, now.LastError)
 		}
 		if err := servers.Sleep(ctx, pollInterval); err != nil {
 			return now, err

@@ -42,7 +42,7 @@ type session struct {
 }
 
 func newSession(f *fleet, number int) *session {
-	return &session{fleet: f, number: number, group: []byte(GroupPath(number % max(f.Groups, 1))), in: bufio.NewReaderSize(nil, readBuffer),
+	return &session{fleet: f, number: number, group: []byte(WatchGroupPath(number % max(f.WatchGroups, 1))), in: bufio.NewReaderSize(nil, readBuffer),
 		hello: wire.ConnectRequest{Timeout: int32(f.Timeout.Milliseconds()), Password: make([]byte, wire.PasswordSize)}}
 }
 
@@ -52,10 +52,10 @@ func (s *session) run() {
 	for attempt := slices.Index(order, s.number%len(order)); ; attempt++ {
 		err := s.serve(order[attempt%len(order)])
 		if errors.Is(err, errExpired) {
-			s.update(func(st *Status) { st.Expired++ })
+			s.update(func(st *Status) { st.ExpiredSessions++ })
 			return
 		}
-		s.update(func(st *Status) { st.Failures, st.LastError = st.Failures+1, err.Error() })
+		s.update(func(st *Status) { st.ConnectionFailures, st.LastError = st.ConnectionFailures+1, err.Error() })
 		time.Sleep(rand.N(maxBackoff))
 	}
 }
@@ -75,8 +75,8 @@ func (s *session) serve(server int) (err error) {
 	if err := s.register(); err != nil {
 		return err
 	}
-	s.update(func(st *Status) { st.Ready[server]++; st.LastReady = time.Now() })
-	defer s.update(func(st *Status) { st.Ready[server]-- })
+	s.update(func(st *Status) { st.ReadyByServer[server]++; st.LastReady = time.Now() })
+	defer s.update(func(st *Status) { st.ReadyByServer[server]-- })
 	if err := s.awaitReply(); err != nil {
 		return err
 	}
@@ -113,13 +113,13 @@ func (s *session) register() error {
 		}
 	}
 	since := s.hello.LastZxidSeen
-	for from := 0; from < s.Watches; from += setWatchesBytes / PathBytes {
+	for from := 0; from < s.WatchesPerSession; from += setWatchesBytes / WatchedPathLength {
 		count := 0
 		if err := s.call(func(e *wire.Encoder) { count = s.encodeWatches(e, since, from) }); err != nil {
 			s.hello.LastZxidSeen = since // if the connection breaks now, the next one must register the watches relative to the old zxid
 			return err
 		}
-		s.update(func(st *Status) { st.Registered += count })
+		s.update(func(st *Status) { st.RegisteredWatches += count })
 	}
 	return nil
 }
@@ -130,19 +130,19 @@ func (s *session) encodeWatches(e *wire.Encoder, since wire.Zxid, from int) (cou
 	e.Int32(int32(wire.XidSetWatches))
 	e.Int32(int32(wire.OpSetWatches))
 	e.Int64(int64(since))
-	if s.Exist {
+	if s.ExistsWatches {
 		e.Strings([]string{})
 	}
-	countAt, path := e.Len(), append(make([]byte, 0, PathBytes), s.group...)
+	countAt, path := e.Len(), append(make([]byte, 0, WatchedPathLength), s.group...)
 	e.Int32(0)
-	for i := from; i < min(from+setWatchesBytes/PathBytes, s.Watches); i++ {
+	for i := from; i < min(from+setWatchesBytes/WatchedPathLength, s.WatchesPerSession); i++ {
 		if s.fired == nil || !s.fired[i] {
 			e.Buffer(appendNumber(path, i))
 			count++
 		}
 	}
 	binary.BigEndian.PutUint32(e.Bytes()[countAt:], uint32(count))
-	if !s.Exist {
+	if !s.ExistsWatches {
 		e.Strings([]string{})
 	}
 	e.Strings([]string{}) // the request has no child watches
@@ -172,7 +172,7 @@ func (s *session) call(encode func(*wire.Encoder)) error {
 func (s *session) awaitReply() error {
 	for events := 0; ; {
 		if events > 0 && s.in.Buffered() == 0 {
-			s.update(func(st *Status) { st.Events += events })
+			s.update(func(st *Status) { st.FiredWatches += events })
 			events = 0
 		}
 		frame, err := s.frame(s.sent.Add(s.Timeout / 3))
@@ -197,7 +197,7 @@ func (s *session) awaitReply() error {
 				err = code
 			}
 		}
-		s.update(func(st *Status) { st.Events += events })
+		s.update(func(st *Status) { st.FiredWatches += events })
 		return err
 	}
 }
@@ -207,15 +207,15 @@ func (s *session) awaitReply() error {
 func (s *session) event(body []byte) int {
 	const pathAt = 12 // offset of the path in a watch event, after the type, the state and the path's length
 	if s.fired == nil {
-		s.fired = make([]bool, s.Watches)
+		s.fired = make([]bool, s.WatchesPerSession)
 	}
-	if len(body) == pathAt+PathBytes && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged && bytes.HasPrefix(body[pathAt:], s.group) {
-		if i, err := strconv.Atoi(string(body[len(body)-digits:])); err == nil && i >= 0 && i < s.Watches && !s.fired[i] {
+	if len(body) == pathAt+WatchedPathLength && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged && bytes.HasPrefix(body[pathAt:], s.group) {
+		if i, err := strconv.Atoi(string(body[len(body)-digits:])); err == nil && i >= 0 && i < s.WatchesPerSession && !s.fired[i] {
 			s.fired[i] = true
 			return 1
 		}
 	}
-	s.update(func(st *Status) { st.Unexpected++ })
+	s.update(func(st *Status) { st.UnexpectedEvents++ })
 	return 0
 }
 

@@ -41,7 +41,7 @@ func record(t *testing.T, script string) *Recording {
 	var out bytes.Buffer
 	cmd := shell(dir, script)
 	cmd.Stdout, cmd.Stderr = &out, &out
-	child, err := subprocess.SpawnFrom(d.Enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(d.Enter, cmd)
 	if err == nil {
 		<-child.Exited()
 	}
@@ -134,7 +134,7 @@ func TestUnmount_FailsProcessesThatStillUseTheDisk(t *testing.T) {
 	defer said.Close()
 	cmd := shell(dir, "exec 3>f; echo begun; while printf a >&3; do :; done")
 	cmd.Stdout = says
-	child, err := subprocess.SpawnFrom(d.Enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(d.Enter, cmd)
 	require.NoError(t, errors.Join(err, says.Close()))
 	_, err = bufio.NewReader(said).ReadString('\n')
 	mounts, unread := os.ReadFile("/proc/thread-self/mounts")

@@ -33,7 +33,7 @@ func Mount(dir string) (*Disk, error) {
 	if err := d.load(); err != nil {
 		return nil, err
 	}
-	if err := thread.RunLocked(d.mount); err != nil {
+	if err := thread.RunOnLockedThread(d.mount); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return d, nil
@@ -98,7 +98,7 @@ func (d *Disk) serve() error {
 }
 
 // Enter moves the calling thread into the disk's mount namespace, for servers.ServerSpec.EnterNamespace and
-// subprocess.SpawnFrom. The new process's binary and working directory must not be on the disk: this process is
+// subprocess.SpawnWithThreadSetup. The new process's binary and working directory must not be on the disk: this process is
 // suspended while it forks, and could not serve FUSE.
 func (d *Disk) Enter() error {
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
@@ -124,7 +124,7 @@ func (d *Disk) Steps() []*Step {
 
 // Unmount unmounts the disk, and returns the recorded operations. Processes that still use the disk get errors.
 func (d *Disk) Unmount() (*Recording, error) {
-	err := thread.RunLocked(func() error {
+	err := thread.RunOnLockedThread(func() error {
 		if err := d.Enter(); err != nil {
 			return err
 		}

@@ -40,8 +40,8 @@ type Recording struct {
 
 // ImageAfterPowerLoss returns the files on the disk if the power fails after the first n steps. The optional names are
 // top-level directories that lose nothing, as if they were on another machine.
-func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) Image {
-	p := &platter{durable: newFiles(), writes: map[inode][]*Step{}}
+func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, unaffectedDirs ...string) Image {
+	p := &durableState{durable: newFiles(), writes: map[inode][]*Step{}}
 	for _, s := range r.found {
 		p.durable.apply(s)
 	}
@@ -49,7 +49,7 @@ func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) 
 		p.step(s)
 	}
 	lossOf := func(s *Step) LossMode {
-		if folder, _, _ := strings.Cut(s.Path, "/"); slices.Contains(spared, folder) {
+		if folder, _, _ := strings.Cut(s.Path, "/"); slices.Contains(unaffectedDirs, folder) {
 			return LoseNothing
 		}
 		return loss
@@ -70,14 +70,14 @@ func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) 
 	return p.durable.image()
 }
 
-// platter models a disk: its durable content, and the file system operations that have not been synced yet.
-type platter struct {
+// durableState models a disk: its durable content, and the file system operations that have not been synced yet.
+type durableState struct {
 	durable files
 	names   []*Step
 	writes  map[inode][]*Step
 }
 
-func (p *platter) step(s *Step) {
+func (p *durableState) step(s *Step) {
 	switch s.op {
 	case opWrite, opTruncate:
 		p.writes[s.file] = append(p.writes[s.file], s)
@@ -94,7 +94,7 @@ func (p *platter) step(s *Step) {
 	}
 }
 
-func (p *platter) keepWrites(file inode) {
+func (p *durableState) keepWrites(file inode) {
 	for _, s := range p.writes[file] {
 		p.durable.apply(s)
 	}
@@ -102,7 +102,7 @@ func (p *platter) keepWrites(file inode) {
 }
 
 // keepNames makes the chosen directory changes durable, together with the earlier changes to the same names.
-func (p *platter) keepNames(chosen func(*Step) bool) {
+func (p *durableState) keepNames(chosen func(*Step) bool) {
 	kept, touched := map[*Step]bool{}, map[slot]bool{}
 	for _, s := range slices.Backward(p.names) {
 		if chosen(s) || slices.ContainsFunc(s.links, func(l link) bool { return touched[l.slot] }) {

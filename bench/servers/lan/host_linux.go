@@ -24,7 +24,7 @@ func newHost(number int) (h *host, err error) {
 		h.tun, err = newInterface(number)
 		return h, err
 	}
-	err = thread.RunLocked(func() (err error) {
+	err = thread.RunOnLockedThread(func() (err error) {
 		h, err = newNamespace(number)
 		return err
 	})

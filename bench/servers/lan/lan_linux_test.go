@@ -67,7 +67,7 @@ func newLAN(t *testing.T, hosts int) *LAN {
 // at calls do in the network namespace of a host.
 func at(t *testing.T, l *LAN, host int, do func() error) {
 	t.Helper()
-	err := thread.RunLocked(func() error {
+	err := thread.RunOnLockedThread(func() error {
 		if err := l.Enter(host); err != nil {
 			return err
 		}

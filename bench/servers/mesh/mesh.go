@@ -22,9 +22,9 @@ type Spec struct {
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
 	// empty.
 	ProxySourceAddr string
-	// SecondHost, if not empty, is the host of every server's second address, which has no proxy. It requires
+	// SecondAddressHost, if not empty, is the host of every server's second address, which has no proxy. It requires
 	// multiAddress.enabled.
-	SecondHost string
+	SecondAddressHost string
 	// ServerIDs has the N of each server.N line; 1, 2 and so on if nil.
 	ServerIDs []int64
 }
@@ -45,9 +45,9 @@ func New(spec Spec) (_ *Ensemble, err error) {
 	if e.members, err = spec.members(); err != nil {
 		return nil, err
 	}
-	layout := servers.Layout{Members: e.members, AdjustSpec: e.adapt}
+	layout := servers.EnsembleLayout{Members: e.members, AdjustSpec: e.adapt}
 	if spec.Partitionable && spec.LAN == nil {
-		layout.RouteVia, err = e.route, e.connect()
+		layout.PeerAddress, err = e.route, e.connect()
 	}
 	if err == nil {
 		e.Ensemble, err = servers.NewEnsemble(spec.EnsembleSpec, layout)
@@ -73,8 +73,8 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 		if spec.ServerIDs != nil {
 			m.ID = spec.ServerIDs[i]
 		}
-		if spec.SecondHost != "" {
-			m.ExtraAddresses = fmt.Sprintf("|%s:%d:%d", spec.SecondHost, m.QuorumPort, m.ElectionPort)
+		if spec.SecondAddressHost != "" {
+			m.ExtraAddresses = fmt.Sprintf("|%s:%d:%d", spec.SecondAddressHost, m.QuorumPort, m.ElectionPort)
 		}
 	}
 	return all, err

@@ -113,12 +113,12 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 		if err := e.Kill(); err != nil {
 			t.Error(err)
 		}
-		if err := servers.ClaimPort(e.members[0].ClientPort); err != nil {
+		if err := servers.ReservePort(e.members[0].ClientPort); err != nil {
 			t.Errorf("the port is still claimed: %v", err)
 		}
 		servers.ReleasePorts(e.members[0].ClientPort)
 	}()
-	first, second, third := e.SpecOf(0).Config, e.SpecOf(1).Config, e.SpecOf(2).Config
+	first, second, third := e.ServerSpec(0).Config, e.ServerSpec(1).Config, e.ServerSpec(2).Config
 	const line = "server.1=127.0.0.1:%d:%d:participant"
 	direct := fmt.Sprintf(line, e.members[0].QuorumPort, e.members[0].ElectionPort)
 	proxied := fmt.Sprintf(line, e.links[1][0][0].port(), e.links[1][0][1].port())
@@ -136,7 +136,7 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 			t.Errorf("%d: %q: %t in\n%s", i, c.want, !c.has, strings.Join(c.lines, "\n"))
 		}
 	}
-	if s := e.SpecOf(1); s.ClassPath != spec.ClassPath {
+	if s := e.ServerSpec(1); s.ClassPath != spec.ClassPath {
 		t.Errorf("ClassPath = %q, want that of the ensemble's spec", s.ClassPath)
 	}
 	if id, err := os.ReadFile(filepath.Join(e.Dir(1), "data", "myid")); err != nil || string(id) != "2\n" {

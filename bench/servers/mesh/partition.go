@@ -34,9 +34,9 @@ func (e *Ensemble) connect() error {
 	return nil
 }
 
-// Cut blocks the traffic from one server to another. With proxies, the data are held back until Heal; on a LAN, the
+// BlockTraffic blocks the traffic from one server to another. With proxies, the data are held back until Heal; on a LAN, the
 // packets are dropped.
-func (e *Ensemble) Cut(from, to int) {
+func (e *Ensemble) BlockTraffic(from, to int) {
 	if e.spec.LAN != nil {
 		e.spec.LAN.SetQuality(from+1, to+1, lan.Blackhole)
 		return
@@ -44,14 +44,16 @@ func (e *Ensemble) Cut(from, to int) {
 	e.gates[from][to].set(false)
 }
 
-// Degrade sets the packet loss and delay from one server to another. It needs a LAN.
-func (e *Ensemble) Degrade(from, to int, p lan.LinkQuality) { e.spec.LAN.SetQuality(from+1, to+1, p) }
+// SetLinkQuality sets the packet loss and delay from one server to another. It needs a LAN.
+func (e *Ensemble) SetLinkQuality(from, to int, p lan.LinkQuality) {
+	e.spec.LAN.SetQuality(from+1, to+1, p)
+}
 
 // Isolate partitions a server from all others, in both directions.
 func (e *Ensemble) Isolate(server int) {
 	for other := range e.Servers {
-		e.Cut(server, other)
-		e.Cut(other, server)
+		e.BlockTraffic(server, other)
+		e.BlockTraffic(other, server)
 	}
 }
 

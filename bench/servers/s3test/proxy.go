@@ -12,19 +12,19 @@ import (
 	"testing"
 )
 
-// Proxy passes requests on to a Server, and makes some of them fail.
-type Proxy struct {
+// FaultyProxy passes requests on to a Server, and makes some of them fail.
+type FaultyProxy struct {
 	URL string
 	// FailPercent is the percentage of requests that fail. A request fails before the server sees it, after the server
 	// has executed it, or in the middle of the response.
 	FailPercent atomic.Int32
-	// IgnoreConditions strips the preconditions from requests, to simulate a store without conditional writes.
-	IgnoreConditions atomic.Bool
-	Failed           atomic.Int32
+	// StripPreconditions strips the preconditions from requests, to simulate a store without conditional writes.
+	StripPreconditions atomic.Bool
+	FailedRequests     atomic.Int32
 }
 
-// Proxy starts a proxy on loopback that ends with the test.
-func (s *Server) Proxy(t testing.TB) *Proxy {
+// StartFaultyProxy starts a proxy on loopback that ends with the test.
+func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
 	target, err := url.Parse(s.URL)
 	if err != nil {
 		t.Fatal(err)
@@ -34,9 +34,9 @@ func (s *Server) Proxy(t testing.TB) *Proxy {
 			r.SetURL(target)
 			r.Out.Host = r.In.Host // the Host header is part of the request's signature
 		}}
-	p := new(Proxy)
+	p := new(FaultyProxy)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.IgnoreConditions.Load() && r.Method == http.MethodPut && r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "" {
+		if p.StripPreconditions.Load() && r.Method == http.MethodPut && r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "" {
 			w.Header().Set("ETag", `"0"`)
 			return
 		}
@@ -45,7 +45,7 @@ func (s *Server) Proxy(t testing.TB) *Proxy {
 			forward.ServeHTTP(w, r)
 			return
 		}
-		p.Failed.Add(1)
+		p.FailedRequests.Add(1)
 		fault := rand.N(3)
 		if fault == 0 || percent == 100 {
 			w.WriteHeader(http.StatusServiceUnavailable)

@@ -33,7 +33,7 @@ const (
 	SecretKey = "test-secret-key-0123456789"
 )
 
-var installed = sync.OnceValues(func() (string, error) { return servertest.FromCondaForge("seaweedfs", version, "weed") })
+var installed = sync.OnceValues(func() (string, error) { return servertest.InstallFromCondaForge("seaweedfs", version, "weed") })
 
 // Server is a running S3 server.
 type Server struct {
@@ -48,7 +48,7 @@ func Start(t testing.TB) *Server {
 	program, err := installed()
 	servertest.RequireDependency(t, err)
 	listeners := []string{"s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"}
-	ports, err := servers.FreePorts(len(listeners))
+	ports, err := servers.ReserveFreePorts(len(listeners))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// FromCondaForge returns the path of a statically linked program from a conda-forge package. The first call installs the
+// InstallFromCondaForge returns the path of a statically linked program from a conda-forge package. The first call installs the
 // program into the user's cache, which needs micromamba.
-func FromCondaForge(pkg, version, program string) (string, error) {
+func InstallFromCondaForge(pkg, version, program string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err

@@ -15,7 +15,7 @@ import (
 )
 
 // Run runs a package's tests from TestMain, then calls the given cleanup functions, and returns the exit status.
-func Run(m *testing.M, ends ...func(status int) error) (status int) {
+func Run(m *testing.M, cleanups ...func(status int) error) (status int) {
 	dir, err := os.MkdirTemp("", "troupe-test-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -23,7 +23,7 @@ func Run(m *testing.M, ends ...func(status int) error) (status int) {
 	}
 	shared.dir, shared.built = dir, make(map[string]func() (string, error))
 	status = m.Run()
-	for _, end := range ends {
+	for _, end := range cleanups {
 		err = errors.Join(err, end(status))
 	}
 	if err = errors.Join(err, os.RemoveAll(dir)); err != nil {
@@ -50,8 +50,8 @@ func TroupeBinary(t testing.TB) string {
 	return once(t, "program", func(ctx context.Context, dir string) (string, error) { return build(ctx, dir, "") })
 }
 
-// FaultsBinary returns the path of a troupe binary built with fault injection.
-func FaultsBinary(t testing.TB) string {
+// FaultInjectionBinary returns the path of a troupe binary built with fault injection.
+func FaultInjectionBinary(t testing.TB) string {
 	t.Helper()
 	return once(t, "faults", func(ctx context.Context, dir string) (string, error) { return build(ctx, dir, "faults") })
 }
@@ -61,13 +61,13 @@ func build(ctx context.Context, dir, tags string) (string, error) {
 	return compile(ctx, "", "troupe/cmd/troupe", filepath.Join(dir, "troupe"), "-tags="+tags)
 }
 
-// LongEnabled reports whether TROUPE_LONG is set. Otherwise long tests are skipped, and others run only their most
+// LongTestsEnabled reports whether TROUPE_LONG is set. Otherwise long tests are skipped, and others run only their most
 // effective variants.
-func LongEnabled() bool { return os.Getenv("TROUPE_LONG") != "" }
+func LongTestsEnabled() bool { return os.Getenv("TROUPE_LONG") != "" }
 
 // Rounds returns how often a test repeats its work: the second number with TROUPE_LONG=1, and otherwise the first.
 func Rounds(short, long int) int {
-	if LongEnabled() {
+	if LongTestsEnabled() {
 		return long
 	}
 	return short
@@ -76,7 +76,7 @@ func Rounds(short, long int) int {
 // SkipUnlessLong skips a test unless TROUPE_LONG is set. It is for CPU-heavy tests whose subject is also covered by cheaper ones.
 func SkipUnlessLong(t testing.TB) {
 	t.Helper()
-	if !LongEnabled() {
+	if !LongTestsEnabled() {
 		t.Skip("takes long: set TROUPE_LONG=1")
 	}
 }
@@ -86,7 +86,7 @@ func RequireDependency(t testing.TB, missing error) {
 	t.Helper()
 	switch {
 	case missing == nil:
-	case LongEnabled():
+	case LongTestsEnabled():
 		t.Fatal(missing)
 	default:
 		t.Skip(missing)

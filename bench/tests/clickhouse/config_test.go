@@ -36,7 +36,7 @@ const keeperXML = `<clickhouse>
 func TestConfig_EnsembleStartsFromKeeperFiles(t *testing.T) {
 	t.Parallel()
 	program := servertest.TroupeBinary(t)
-	ports, err := servers.FreePorts(12)
+	ports, err := servers.ReserveFreePorts(12)
 	require.NoError(t, err)
 	list := "keeper_server:\n  raft_configuration:\n    server:\n"
 	for i := range 3 {

@@ -15,12 +15,12 @@ import (
 	"troupe/wire/client"
 )
 
-// modelKeeper starts a fake ClickHouse Keeper, and returns its address.
-func modelKeeper(t *testing.T) string {
+// startFakeKeeper starts a fake ClickHouse Keeper, and returns its address.
+func startFakeKeeper(t *testing.T) string {
 	t.Helper()
 	_, err := exec.LookPath("python3")
 	servertest.RequireDependency(t, err)
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	require.NoError(t, err)
 	run(t, exec.Command("python3", "testdata/keeper.py", fmt.Sprint(ports[0])))
 	addr := fmt.Sprint("127.0.0.1:", ports[0])
@@ -53,7 +53,7 @@ func add(t *testing.T, c *client.Conn, path string, mode wire.CreateMode, acl ..
 
 func TestMigrate_PreservesZnodesAndSequenceCounters(t *testing.T) {
 	t.Parallel()
-	from, to := modelKeeper(t), startStandalone(t, "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=").Addr
+	from, to := startFakeKeeper(t), startStandalone(t, "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=").Addr
 	const auth = "--auth=digest:super:test"
 	keeper := connect(t, from, nil)
 	private := wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "app:aGFzaA=="}}
@@ -93,7 +93,7 @@ func TestMigrate_PreservesZnodesAndSequenceCounters(t *testing.T) {
 
 func TestClickHouse_KeepsWorkingAfterMigration(t *testing.T) {
 	needEngine(t)
-	from, to, dir := modelKeeper(t), startStandalone(t).Addr, t.TempDir()
+	from, to, dir := startFakeKeeper(t), startStandalone(t).Addr, t.TempDir()
 	before := startEngineIn(t, dir, from)
 	before.play(`
 		create database d engine=Atomic

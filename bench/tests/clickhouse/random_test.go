@@ -119,7 +119,7 @@ func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 	_, _, err := c.Get(wait.Context(t), flagsPath, false) // ClickHouse reads the feature flags first
 	require.NoError(t, err)
 	requests, codes := 1000, map[string]int{}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		requests = 5000
 	}
 	for i := range requests {
@@ -133,12 +133,12 @@ func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 				}
 			}
 		}
-		got, want := answerOf(t, by, req), said(m.request(req))
+		got, want := answerOf(t, by, req), formatReply(m.request(req))
 		if got != want {
 			t.Fatalf("request %d, %s:\n got %s\nwant %s", i, shown(req), got, want)
 		}
 		codes[got]++
-		agree(t, admin, m, events)
+		checkUsageAndEvents(t, admin, m, events)
 	}
 	for _, code := range []wire.ErrorCode{wire.NoAuth, wire.NoNode, wire.NotEmpty, wire.BadVersion, wire.NodeExists, wire.BadArguments, wire.NoChildrenForEphemerals} {
 		if codes[code.Error()] == 0 {
@@ -167,14 +167,14 @@ func answerOf(t *testing.T, c *client.Conn, req wire.Request) string {
 	if err == nil {
 		var body wire.Body
 		if body, err = r.Body(); err == nil {
-			return said(wire.OK, body)
+			return formatReply(wire.OK, body)
 		}
 	}
 	var code wire.ErrorCode
 	if !errors.As(err, &code) {
 		t.Fatal(err)
 	}
-	return said(code, nil)
+	return formatReply(code, nil)
 }
 
 func shown(req wire.Request) string {
@@ -189,9 +189,9 @@ func shown(req wire.Request) string {
 	return text
 }
 
-// agree compares the quota usage and the last request's watch events with the model. The events arrive before the reply
+// checkUsageAndEvents compares the quota usage and the last request's watch events with the model. The events arrive before the reply
 // with the usage.
-func agree(t *testing.T, admin *client.Conn, m *model, events chan string) {
+func checkUsageAndEvents(t *testing.T, admin *client.Conn, m *model, events chan string) {
 	usage, _, err := admin.Get(t.Context(), "/zookeeper/quota"+top+"/zookeeper_stats", false)
 	require.NoError(t, err)
 	size := 0

@@ -42,7 +42,7 @@ func startKeeper(t *testing.T, id int, raft []int, settings string) keeper {
 // startEditedKeeper is like startKeeper, with an edit of the file.
 func startEditedKeeper(t *testing.T, id int, raft []int, settings string, edit *strings.Replacer) keeper {
 	t.Helper()
-	ports, err := servers.FreePorts(2)
+	ports, err := servers.ReserveFreePorts(2)
 	require.NoError(t, err)
 	list := ""
 	for i, port := range raft {
@@ -154,7 +154,7 @@ func TestRunbook_OversizedReplyWarningIsNotLoggedForClickHouse(t *testing.T) {
 
 func TestRunbook_KeeperClientReconfigAddsAndRemovesServers(t *testing.T) {
 	t.Parallel()
-	raft, err := servers.FreePorts(3)
+	raft, err := servers.ReserveFreePorts(3)
 	require.NoError(t, err)
 	const settings = "<enable_reconfiguration>true</enable_reconfiguration><coordination_settings><quorum_reads>true</quorum_reads></coordination_settings>"
 	first := startKeeper(t, 1, raft[:1], settings)

@@ -55,7 +55,7 @@ func abandonOne(ctx context.Context, addr string, round int, long bool) (*abando
 	}
 	defer conn.Abandon()
 	a := &abandoned{round: round, long: long, id: conn.SessionID(), password: conn.Password(),
-		path: fmt.Sprintf("%s/%d-%v-long=%v", replay.AbandonedRoot, round, conn.SessionID(), long)}
+		path: fmt.Sprintf("%s/%d-%v-long=%v", replay.AbandonedEphemeralsRoot, round, conn.SessionID(), long)}
 	_, stat, err := conn.Create2(ctx, a.path, []byte(a.path), wire.OpenACL, wire.ModeEphemeral)
 	a.czxid = stat.Czxid
 	return a, err

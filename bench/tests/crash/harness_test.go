@@ -52,7 +52,7 @@ func newHarness(t *testing.T, spec servers.ServerSpec) *harness {
 	})
 	s := &harness{T: t, server: server, rng: rand.New(rand.NewPCG(seed, 0)), answers: make(chan struct{}, window)}
 	s.with(func(ctx context.Context, conn *client.Conn) error {
-		paths := []string{replay.SharedRoot, replay.ContendedPath, replay.AbandonedRoot}
+		paths := []string{replay.SharedWritesRoot, replay.SharedSetDataPath, replay.AbandonedEphemeralsRoot}
 		for i := range workers {
 			w := &worker{addr: server.Addr, root: fmt.Sprintf("/w%d", i), rng: rand.New(rand.NewPCG(seed+uint64(i), 1)), answers: s.answers}
 			s.workers = append(s.workers, w)
@@ -112,12 +112,12 @@ func (s *harness) run(kills int) {
 // prepare sets up one round of load and kill. It creates the round's parent for sequential znodes, deletes the parent
 // from two rounds earlier, abandons two sessions, and opens the workers' sessions.
 func (s *harness) prepare(round int) {
-	s.parent = fmt.Sprintf("%s/%d", replay.SharedRoot, round)
+	s.parent = fmt.Sprintf("%s/%d", replay.SharedWritesRoot, round)
 	s.with(func(ctx context.Context, conn *client.Conn) error {
 		if _, err := conn.Create(ctx, s.parent, nil, wire.OpenACL, wire.ModePersistent); err != nil {
 			return err
 		}
-		old := fmt.Sprintf("%s/%d", replay.SharedRoot, round-2)
+		old := fmt.Sprintf("%s/%d", replay.SharedWritesRoot, round-2)
 		if _, found := s.before.Tree[old]; found {
 			if err := s.remove(ctx, conn, old); err != nil {
 				return err
@@ -131,7 +131,7 @@ func (s *harness) prepare(round int) {
 			s.abandoned = append(s.abandoned, g)
 		}
 		for _, w := range s.workers {
-			w.client, w.gen = &clients.Client{}, replay.NewGenerator(w.rng, w.root, s.parent, w.base)
+			w.client, w.gen = &clients.Client{}, replay.NewRequestGenerator(w.rng, w.root, s.parent, w.base)
 			if w.id == 0 {
 				if err := w.open(ctx); err != nil {
 					return err
@@ -212,12 +212,12 @@ func (s *harness) restart() {
 }
 
 // examine resumes the workers' sessions and reads the tree.
-func (s *harness) examine() (*replay.Round, error) {
-	r := &replay.Round{Before: s.before, SequenceParent: s.parent}
+func (s *harness) examine() (*replay.CrashRound, error) {
+	r := &replay.CrashRound{TreeBefore: s.before, SequentialZnodeParent: s.parent}
 	ctx, cancel := context.WithTimeout(s.Context(), stepTimeout)
 	defer cancel()
 	for _, w := range s.workers {
-		h := &replay.History{Root: w.root, InitialState: w.base, RequestLog: w.client.RequestLog(), Session: w.id}
+		h := &replay.WorkerHistory{Root: w.root, InitialState: w.base, RequestLog: w.client.RequestLog(), Session: w.id}
 		var err error
 		if h.SessionResumed, err = w.resume(ctx); err != nil {
 			return nil, fmt.Errorf("resume session %v: %w", h.Session, err)
@@ -228,7 +228,7 @@ func (s *harness) examine() (*replay.Round, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.After, err = observe(ctx, conn)
+	r.TreeAfter, err = observe(ctx, conn)
 	return r, errors.Join(err, conn.Close(ctx))
 }
 
@@ -246,11 +246,11 @@ func (s *harness) checkRound(number int) {
 		return
 	}
 	for i, w := range s.workers {
-		w.base = v.States[i]
+		w.base = v.WorkerModels[i]
 		s.count(r.Histories[i].RequestLog)
 	}
-	s.applied += v.AppliedUnanswered
-	s.before = r.After
+	s.applied += v.UnansweredWritesApplied
+	s.before = r.TreeAfter
 	s.checkAbandoned(number)
 }
 
@@ -293,7 +293,7 @@ func (s *harness) awaitExpiry() {
 		ticker := time.NewTicker(20 * time.Millisecond)
 		defer ticker.Stop()
 		for {
-			names, _, err := conn.Children(ctx, replay.AbandonedRoot, false)
+			names, _, err := conn.Children(ctx, replay.AbandonedEphemeralsRoot, false)
 			if err != nil || !strings.Contains(strings.Join(names, " "), "long=false") {
 				return err
 			}
@@ -308,6 +308,6 @@ func (s *harness) awaitExpiry() {
 
 // observe reads the whole tree. No worker may write meanwhile; abandoned sessions may expire.
 func observe(ctx context.Context, conn *client.Conn) (*replay.TreeSnapshot, error) {
-	tree, err := clients.ReadTree(ctx, conn, "/", replay.AbandonedRoot)
+	tree, err := clients.ReadTree(ctx, conn, "/", replay.AbandonedEphemeralsRoot)
 	return &replay.TreeSnapshot{Zxid: conn.LastZxid(), Tree: tree}, err
 }

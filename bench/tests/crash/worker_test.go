@@ -22,7 +22,7 @@ type worker struct {
 	addr     string
 	root     string
 	rng      *rand.Rand
-	gen      *replay.Generator // generates the requests until the next kill
+	gen      *replay.RequestGenerator // generates the requests until the next kill
 	base     *replay.Model
 	client   *clients.Client // records the requests and replies since the last restart
 	conn     *client.Conn
@@ -43,7 +43,7 @@ func (w *worker) load(ctx context.Context) {
 		case free <- struct{}{}:
 		}
 		req, answered := w.gen.Next(w.id), make(chan bool, 1)
-		err := w.client.Go(w.conn, req, func(e clients.Entry) {
+		err := w.client.Go(w.conn, req, func(e clients.LoggedRequest) {
 			select {
 			case w.answers <- struct{}{}:
 			default:

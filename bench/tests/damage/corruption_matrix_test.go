@@ -104,7 +104,7 @@ func TestMatrix_EveryCorruptedFileIsRepairedOrRefused(t *testing.T) {
 	all, n := matrix(), *cells
 	rand.New(rand.NewPCG(*seed, 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	if n < 0 {
-		n = map[bool]int{false: 3, true: 30}[servertest.LongEnabled()]
+		n = map[bool]int{false: 3, true: 30}[servertest.LongTestsEnabled()]
 	}
 	if n > 0 {
 		all = append(slices.Clone(regressions), all[:min(n, len(all))]...)

@@ -21,14 +21,14 @@ func newSelfManaged(t *testing.T) *cluster {
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(t.Context(), timeout)
 	t.Cleanup(cancel)
-	ports, err := servers.FreePorts(3)
+	ports, err := servers.ReserveFreePorts(3)
 	require.NoError(c.T, err)
 	var addresses []string
 	for _, port := range ports {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
 	}
 	for _, own := range addresses {
-		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), ListenOnly: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
+		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), WaitOnlyForPort: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
 			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}})
 		require.NoError(c.T, err)
 		c.adopt(s)

@@ -22,12 +22,12 @@ func TestSize_DocumentedZnodeCountFitsTheMemoryLimit(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	s, err := servers.Start(ctx, servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: limited(t, limit)})
+	s, err := servers.Start(ctx, servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: memoryLimitWrapper(t, limit)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
-	watch(t, s, limit)
+	killIfOverLimit(t, s, limit)
 	c := dial(t, s.Addr)
 	const each = 1000 // znodes per parent
 	for i := range znodes / each {
@@ -36,7 +36,7 @@ func TestSize_DocumentedZnodeCountFitsTheMemoryLimit(t *testing.T) {
 		}
 	}
 	for _, when := range []string{"filled", "started again"} {
-		t.Logf("%s, %d znodes, limit %d MiB: %s", when, znodes, limit, needed(ctx, t, s))
+		t.Logf("%s, %d znodes, limit %d MiB: %s", when, znodes, limit, memoryNeededMetric(ctx, t, s))
 		if err := s.Kill(); err != nil {
 			t.Fatal(err)
 		}
@@ -53,8 +53,8 @@ func TestSize_DocumentedZnodeCountFitsTheMemoryLimit(t *testing.T) {
 	}
 }
 
-// needed returns the line of mntr that says how much of its memory the server needs.
-func needed(ctx context.Context, t *testing.T, s *servers.Server) string {
+// memoryNeededMetric returns the line of mntr that says how much of its memory the server needs.
+func memoryNeededMetric(ctx context.Context, t *testing.T, s *servers.Server) string {
 	t.Helper()
 	all, err := s.FourLetterWord(ctx, "mntr")
 	if err != nil {

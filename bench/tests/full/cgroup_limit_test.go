@@ -19,14 +19,14 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 
 const mib = 1 << 20
 
-// limited returns the path of a wrapper script that runs troupe under a per-server memory limit, in MiB. The script
+// memoryLimitWrapper returns the path of a wrapper script that runs troupe under a per-server memory limit, in MiB. The script
 // identifies server N by its directory, server.N.
-func limited(t *testing.T, limits ...int) string {
+func memoryLimitWrapper(t *testing.T, limits ...int) string {
 	t.Helper()
 	script := "#!/bin/sh\ncase \"$*\" in\n"
 	for i, limit := range limits {
 		enter := fmt.Sprintf("export GOMEMLIMIT=%dMiB", limit*9/10)
-		if group, err := group(t, limit); err == nil {
+		if group, err := createCgroup(t, limit); err == nil {
 			enter = "echo $$ >" + filepath.Join(group, "cgroup.procs")
 		} else if i == 0 {
 			t.Logf("no control groups, so a watchdog: %v", err)
@@ -40,9 +40,9 @@ func limited(t *testing.T, limits ...int) string {
 	return path
 }
 
-// group creates a memory-limited cgroup below this process's cgroup. It needs cgroup v1, where a group with processes
+// createCgroup creates a memory-limited cgroup below this process's cgroup. It needs cgroup v1, where a group with processes
 // may have child groups.
-func group(t *testing.T, limit int) (string, error) {
+func createCgroup(t *testing.T, limit int) (string, error) {
 	text, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return "", err
@@ -64,8 +64,8 @@ func group(t *testing.T, limit int) (string, error) {
 	return "", errors.New("this process is not in a cgroup v1 memory controller")
 }
 
-// watch kills a server whose own memory grows over a limit, as the kernel does in a control group.
-func watch(t *testing.T, s *servers.Server, limit int) {
+// killIfOverLimit kills a server whose own memory grows over a limit, as the kernel does in a control group.
+func killIfOverLimit(t *testing.T, s *servers.Server, limit int) {
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	t.Cleanup(func() { close(stop); <-stopped })
 	go func() {
@@ -76,7 +76,7 @@ func watch(t *testing.T, s *servers.Server, limit int) {
 				return
 			case <-time.After(5 * time.Millisecond):
 			}
-			if used := anonymous(s.Pid()); used > limit*mib {
+			if used := anonymousRSS(s.Pid()); used > limit*mib {
 				t.Errorf("server %s uses %d MiB of anonymous memory, want at most %d", filepath.Base(s.Dir), used/mib, limit)
 				if err := s.Kill(); err != nil {
 					t.Error(err)
@@ -87,8 +87,8 @@ func watch(t *testing.T, s *servers.Server, limit int) {
 	}()
 }
 
-// anonymous returns a process's anonymous (not file-backed) resident memory in bytes; 0 if it has exited.
-func anonymous(pid int) int {
+// anonymousRSS returns a process's anonymous (not file-backed) resident memory in bytes; 0 if it has exited.
+func anonymousRSS(pid int) int {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0

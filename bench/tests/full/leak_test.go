@@ -25,13 +25,13 @@ func TestLeak_RefusesOnlyTheClientThatLeaksWatchesOrEphemerals(t *testing.T) {
 		},
 	} {
 		t.Run(resource, func(t *testing.T) {
-			e, err := servers.StartServers(t.Context(), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: limited(t, limit)}, 1)
+			e, err := servers.StartServers(t.Context(), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: memoryLimitWrapper(t, limit)}, 1)
 			if err != nil {
 				t.Fatal(err)
 			}
 			s := e.Servers[0]
 			t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
-			watch(t, s, limit)
+			killIfOverLimit(t, s, limit)
 			leaker, other := dial(t, s.Addr), dial(t, s.Addr)
 			var refused atomic.Int64
 			for round := 0; refused.Load() < 20_000 && leaker.Err() == nil; round++ {
@@ -57,7 +57,7 @@ func TestLeak_RefusesOnlyTheClientThatLeaksWatchesOrEphemerals(t *testing.T) {
 					t.Fatalf("bystander's request after %d leaked %s: %v; want success, and the leak refused within 2000 rounds", 1000*round, resource, err)
 				}
 			}
-			said(t, e, `"holder":"127.0.0.1","resource":"`+resource+`"`)
+			awaitLogTexts(t, e, `"holder":"127.0.0.1","resource":"`+resource+`"`)
 		})
 	}
 }

@@ -29,19 +29,19 @@ const waitTimeout = time.Minute
 // be accepted again after deletes.
 func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 	limits, value := []int{88, 96, 400}, 4096
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		limits, value = []int{230, 256, 600}, 100
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
-	e, err := servers.StartEnsemble(ctx, servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3, Binary: limited(t, limits...),
+	e, err := servers.StartEnsemble(ctx, servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3, Binary: memoryLimitWrapper(t, limits...),
 		Config: []string{"peerTimeout=10000", "admin.serverPort=0"}}) // a long peerTimeout, so that a CPU-starved server is not considered dead
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, s := range e.Servers {
 		t.Cleanup(func() { _ = s.Kill() }) // the error is irrelevant once the test has ended
-		watch(t, s, limits[i])
+		killIfOverLimit(t, s, limits[i])
 	}
 	began := time.Now()
 	step := func(what string) { t.Logf("%v: %s", time.Since(began).Round(time.Millisecond), what) }
@@ -51,9 +51,9 @@ func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 	if n < 1000 {
 		t.Errorf("creates were refused after %d znodes, want at least 1000", n)
 	}
-	goOn(ctx, t, e, value)
-	stock(t, e)
-	said(t, e, "this server's memory is nearly full", "no quorum of servers has free memory")
+	checkStillServes(ctx, t, e, value)
+	checkThirdPartyClient(t, e)
+	awaitLogTexts(t, e, "this server's memory is nearly full", "no quorum of servers has free memory")
 
 	for range 2 {
 		writing, answered := make(chan struct{}), new(atomic.Int64)
@@ -76,7 +76,7 @@ func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 		if err := e.Restart(ctx); err != nil {
 			t.Fatal(err)
 		}
-		goOn(ctx, t, e, value)
+		checkStillServes(ctx, t, e, value)
 		step("killed, started, and all goes on")
 		c = dial(t, e.Addrs())
 	}
@@ -133,8 +133,8 @@ func fill(t *testing.T, c *client.Conn, below string, value, most int) (n int) {
 	return int(made.Load())
 }
 
-// goOn checks what must still work on a full server: new sessions, reads, same-size writes, and deletes.
-func goOn(ctx context.Context, t *testing.T, e *servers.Ensemble, value int) {
+// checkStillServes checks what must still work on a full server: new sessions, reads, same-size writes, and deletes.
+func checkStillServes(ctx context.Context, t *testing.T, e *servers.Ensemble, value int) {
 	t.Helper()
 	for _, s := range e.Servers {
 		if !s.Running() {
@@ -153,8 +153,8 @@ func goOn(ctx context.Context, t *testing.T, e *servers.Ensemble, value int) {
 	}
 }
 
-// stock checks that a third-party client keeps its connection when a write is refused.
-func stock(t *testing.T, e *servers.Ensemble) {
+// checkThirdPartyClient checks that a third-party client keeps its connection when a write is refused.
+func checkThirdPartyClient(t *testing.T, e *servers.Ensemble) {
 	t.Helper()
 	c, _, err := zk.Connect([]string{e.Servers[0].Addr}, waitTimeout, zk.WithLogInfo(false))
 	if err != nil {
@@ -170,8 +170,8 @@ func stock(t *testing.T, e *servers.Ensemble) {
 	}
 }
 
-// said waits until each of the texts appears in the log of at least one server.
-func said(t *testing.T, e *servers.Ensemble, texts ...string) {
+// awaitLogTexts waits until each of the texts appears in the log of at least one server.
+func awaitLogTexts(t *testing.T, e *servers.Ensemble, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		wait.Until(t, "a server logs "+text, func() bool {

@@ -38,12 +38,12 @@ type attacker struct {
 	maxSlowdown float64          // allowed slowdown factor of the well-behaved client's p99; 0 means 2
 }
 
-// lasts returns the default duration of an attack.
-func lasts() time.Duration {
+// defaultAttackDuration returns the default duration of an attack.
+func defaultAttackDuration() time.Duration {
 	switch {
 	case long:
 		return 2 * time.Second
-	case servertest.LongEnabled():
+	case servertest.LongTestsEnabled():
 		return 400 * time.Millisecond
 	}
 	return 200 * time.Millisecond

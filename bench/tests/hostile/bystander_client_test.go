@@ -17,15 +17,15 @@ import (
 	"troupe/wire/client"
 )
 
-// neighbour is a well-behaved client that alternates set and get during an attack. It runs in its own process, so that
+// bystander is a well-behaved client that alternates set and get during an attack. It runs in its own process, so that
 // the attackers' goroutines do not delay it.
-type neighbour struct {
+type bystander struct {
 	orders  io.Writer
 	answers *json.Decoder
 }
 
-// neighbourReport is the well-behaved client's reply to each command from the test.
-type neighbourReport struct {
+// bystanderReport is the well-behaved client's reply to each command from the test.
+type bystanderReport struct {
 	Session wire.SessionID
 	Rounds  int
 	P99     time.Duration // latency of sets and gets since the last reset; 0 if there were none
@@ -38,18 +38,18 @@ const (
 	forget = "forget"
 )
 
-// newNeighbour starts a well-behaved client that connects to an address.
-func newNeighbour(t *testing.T, addr string) *neighbour {
+// newBystander starts a well-behaved client that connects to an address.
+func newBystander(t *testing.T, addr string) *bystander {
 	t.Helper()
-	orders, answers := startHelperProcess(t, neighbourEnv+"="+addr)
-	n := &neighbour{orders, json.NewDecoder(answers)}
+	orders, answers := startHelperProcess(t, bystanderEnv+"="+addr)
+	n := &bystander{orders, json.NewDecoder(answers)}
 	if a := n.order(t, tell); a.Err != "" {
 		t.Fatalf("the well-behaved client failed: %s", a.Err)
 	}
 	return n
 }
 
-func (n *neighbour) order(t *testing.T, word string) (a neighbourReport) {
+func (n *bystander) order(t *testing.T, word string) (a bystanderReport) {
 	t.Helper()
 	if _, err := fmt.Fprintln(n.orders, word); err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func (n *neighbour) order(t *testing.T, word string) (a neighbourReport) {
 }
 
 // check verifies that the well-behaved client has had no error and is making progress.
-func (n *neighbour) check(t *testing.T) {
+func (n *bystander) check(t *testing.T) {
 	t.Helper()
 	was := n.order(t, tell).Rounds
 	wait.NoError(t, func() error {
@@ -75,21 +75,21 @@ func (n *neighbour) check(t *testing.T) {
 	})
 }
 
-// neighbourProcess is the state of the well-behaved client inside its own process.
-type neighbourProcess struct {
+// bystanderProcess is the state of the well-behaved client inside its own process.
+type bystanderProcess struct {
 	conn *client.Conn
 
 	mu    sync.Mutex
-	now   neighbourReport
+	now   bystanderReport
 	times []time.Duration
 }
 
-// runNeighbour is the main function of the well-behaved client's process. It sends requests until the connection ends,
+// runBystander is the main function of the well-behaved client's process. It sends requests until the connection ends,
 // and answers commands until stdin closes.
-func runNeighbour(addr string) {
+func runBystander(addr string) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
-	var l neighbourProcess
+	var l bystanderProcess
 	var err error
 	if l.conn, err = dial(ctx, addr); err == nil {
 		l.now.Session = l.conn.SessionID()
@@ -104,7 +104,7 @@ func runNeighbour(addr string) {
 	}
 }
 
-func (l *neighbourProcess) work(err error) {
+func (l *bystanderProcess) work(err error) {
 	for err == nil {
 		err = l.round()
 	}
@@ -113,7 +113,7 @@ func (l *neighbourProcess) work(err error) {
 	l.now.Err = err.Error()
 }
 
-func (l *neighbourProcess) obey(word string) neighbourReport {
+func (l *bystanderProcess) obey(word string) bystanderReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if word == forget {
@@ -128,7 +128,7 @@ func (l *neighbourProcess) obey(word string) neighbourReport {
 }
 
 // round sets a value and verifies that a get returns it.
-func (l *neighbourProcess) round() error {
+func (l *bystanderProcess) round() error {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	want := fmt.Sprint(l.now.Rounds)

@@ -30,7 +30,7 @@ func TestFailedAuth_DoesNotAffectOtherClients(t *testing.T) {
 			s := startServer(t, "client.portUnification=true", "java.security.auth.login.config="+filepath.Join(dir, "jaas.conf"),
 				"ssl.handshakeDetectionTimeoutMillis=1000",
 				"ssl.keyStore.location="+filepath.Join(dir, "key.pem"), "ssl.trustStore.location="+filepath.Join(dir, "ca.pem"))
-			beside(t, &a, s, newNeighbour(t, s.Addr))
+			attackWithBystander(t, &a, s, newBystander(t, s.Addr))
 		})
 	}
 }

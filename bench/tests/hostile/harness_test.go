@@ -29,7 +29,7 @@ const waitTimeout = time.Minute
 // These environment variables make the test binary run as a helper process.
 const (
 	discarderEnv = "TROUPE_HOSTILE_DISCARD"
-	neighbourEnv = "TROUPE_HOSTILE_NEIGHBOUR" // runs the well-behaved client; the value is the server's address
+	bystanderEnv = "TROUPE_HOSTILE_NEIGHBOUR" // runs the well-behaved client; the value is the server's address
 )
 
 // long reports whether attacks run at full size and latencies are measured.
@@ -44,8 +44,8 @@ func TestMain(m *testing.M) {
 		discard()
 		return
 	}
-	if addr := os.Getenv(neighbourEnv); addr != "" {
-		runNeighbour(addr)
+	if addr := os.Getenv(bystanderEnv); addr != "" {
+		runBystander(addr)
 		return
 	}
 	os.Exit(servertest.Run(m))

@@ -19,7 +19,7 @@ import (
 func TestClientPort_SurvivesEveryAttacker(t *testing.T) {
 	t.Parallel()
 	for _, a := range clientAttackers() {
-		if !servertest.LongEnabled() && !slices.Contains(strongest, a.name) {
+		if !servertest.LongTestsEnabled() && !slices.Contains(strongest, a.name) {
 			continue
 		}
 		t.Run(a.name, func(t *testing.T) { runAttack(t, &a) })
@@ -41,11 +41,11 @@ func TestReplayedSessions_FailWithoutThePassword(t *testing.T) {
 	t.Parallel()
 	a := attacker{name: "replayed sessions", conns: 50, every: 200 * time.Millisecond, closed: true, memory: 120}
 	s := startServer(t)
-	n := newNeighbour(t, s.Addr)
+	n := newBystander(t, s.Addr)
 	password := make([]byte, wire.PasswordSize)
 	a.send = bytesOf(helloOf(wire.ConnectRequest{Timeout: 10000, Session: n.order(t, tell).Session, Password: password}),
 		request(1, create("/replayed", nil)))
-	o := beside(t, &a, s, n)
+	o := attackWithBystander(t, &a, s, n)
 	if o.expired != o.conns {
 		t.Errorf("%d of %d replayed sessions were reported as expired, want all", o.expired, o.conns)
 	}
@@ -67,7 +67,7 @@ func runAttack(t *testing.T, a *attacker) {
 	if a.prepare != nil {
 		prepare(t, a, s.Addr)
 	}
-	beside(t, a, s, newNeighbour(t, s.Addr))
+	attackWithBystander(t, a, s, newBystander(t, s.Addr))
 }
 
 // victim starts the server to be attacked.
@@ -91,12 +91,12 @@ func prepare(t *testing.T, a *attacker, addr string) {
 	}
 }
 
-// beside attacks a server while a well-behaved client uses it, and checks the outcome for both.
-func beside(t *testing.T, a *attacker, s *servers.Server, n *neighbour) *outcome {
+// attackWithBystander attacks a server while a well-behaved client uses it, and checks the outcome for both.
+func attackWithBystander(t *testing.T, a *attacker, s *servers.Server, n *bystander) *outcome {
 	before := usage(t, s)
 	forgetPeak(t, s.Pid())
 	n.order(t, forget)
-	o := a.run(t.Context(), s.Addr, cmp.Or(a.duration, lasts()), waitTimeout)
+	o := a.run(t.Context(), s.Addr, cmp.Or(a.duration, defaultAttackDuration()), waitTimeout)
 	n.check(t)
 	p99 := n.order(t, tell).P99
 	most := peak(t, s.Pid())
@@ -120,7 +120,7 @@ const (
 var connectionsLine = regexp.MustCompile(`(?m)^zk_num_alive_connections\t(\d+)$`)
 
 // awaitNoLeaks waits until only two connections remain: the well-behaved client's and the monitoring one.
-func awaitNoLeaks(t *testing.T, s *servers.Server, before servers.Usage) {
+func awaitNoLeaks(t *testing.T, s *servers.Server, before servers.ResourceUsage) {
 	t.Helper()
 	wait.NoError(t, func() error {
 		answer, err := s.FourLetterWord(wait.Context(t), "mntr")
@@ -130,25 +130,25 @@ func awaitNoLeaks(t *testing.T, s *servers.Server, before servers.Usage) {
 		if m := connectionsLine.FindStringSubmatch(answer); m == nil || m[1] != "2" {
 			return fmt.Errorf("connections are left: %v", m)
 		}
-		return more(t, s, before)
+		return leakedResources(t, s, before)
 	})
 }
 
 // usage returns the server's resource usage. Of the descriptors, only sockets are counted.
-func usage(t *testing.T, s *servers.Server) (u servers.Usage) {
+func usage(t *testing.T, s *servers.Server) (u servers.ResourceUsage) {
 	t.Helper()
 	wait.NoError(t, func() (err error) { // retry: a short handshake timeout may close the connection first
-		u, err = s.Usage(wait.Context(t))
+		u, err = s.ResourceUsage(wait.Context(t))
 		return err
 	})
 	u.OpenFiles = sockets(t, s.Pid())
 	return u
 }
 
-// more returns an error that names the resources whose usage has grown since an earlier sample.
-func more(t *testing.T, s *servers.Server, before servers.Usage) error {
+// leakedResources returns an error that names the resources whose usage has grown since an earlier sample.
+func leakedResources(t *testing.T, s *servers.Server, before servers.ResourceUsage) error {
 	t.Helper()
-	now, err := s.Usage(wait.Context(t))
+	now, err := s.ResourceUsage(wait.Context(t))
 	if now.OpenFiles = sockets(t, s.Pid()); err == nil && (now.OpenFiles > before.OpenFiles || now.Threads > before.Threads+slack+idleWorkers) {
 		err = fmt.Errorf("%d sockets and %d goroutines are left, and there were %d and %d", now.OpenFiles, now.Threads, before.OpenFiles, before.Threads)
 	}

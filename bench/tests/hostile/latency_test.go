@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-const turns = 3 // number of pairs of measurements
+const measurementPairs = 3 // number of pairs of measurements
 
 // TestLatency_OfNormalClientStaysBoundedUnderAttack measures a well-behaved client's p99 latency for every attacker:
 // alternately while a discarding server is attacked (the baseline) and while the client's own server is. It prints the
@@ -32,26 +32,26 @@ func measure(t *testing.T, a *attacker, discarder string, table *strings.Builder
 	if a.prepare != nil {
 		prepare(t, a, s.Addr)
 	}
-	n := newNeighbour(t, s.Addr)
+	n := newBystander(t, s.Addr)
 	before := usage(t, s)
 	forgetPeak(t, s.Pid())
 	var last *outcome
 	p99 := func(addr string, waitTimeout time.Duration) time.Duration {
 		n.order(t, forget)
-		last = a.run(t.Context(), addr, lasts(), waitTimeout)
+		last = a.run(t.Context(), addr, defaultAttackDuration(), waitTimeout)
 		d := n.order(t, tell).P99
 		n.check(t)
 		awaitNoLeaks(t, s, before) // leftover work would disturb the next measurement
 		return d
 	}
 	var base, attacked []time.Duration
-	for range turns {
+	for range measurementPairs {
 		base = append(base, p99(discarder, 0))
 		attacked = append(attacked, p99(s.Addr, waitTimeout))
 	}
 	slices.Sort(base)
 	slices.Sort(attacked)
-	b, x := base[turns/2], attacked[turns/2]
+	b, x := base[measurementPairs/2], attacked[measurementPairs/2]
 	fmt.Fprintf(table, "| %s | %v | %d MiB | %.2f ms | %.2f ms |\n", a.name, last, peak(t, s.Pid()), ms(b), ms(x))
 	if ms(x) >= cmp.Or(a.maxSlowdown, 2)*ms(b) {
 		t.Errorf("the well-behaved client's p99 is %v under attack and %v without, want a smaller slowdown", x, b)

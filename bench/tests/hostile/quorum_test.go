@@ -65,7 +65,7 @@ func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader, follower := e.Servers[led], e.Servers[(led+1)%3]
-	n := newNeighbour(t, follower.Addr)
+	n := newBystander(t, follower.Addr)
 	addr := quorumAddr(t, leader, led+1)
 	before := usage(t, leader)
 	forgetPeak(t, leader.Pid())
@@ -75,7 +75,7 @@ func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 	var attacking sync.WaitGroup
 	for i := range attackers {
 		attackers[i].from = "127.0.0.9"
-		attacking.Go(func() { outcomes[i] = attackers[i].run(t.Context(), addr, lasts(), waitTimeout) })
+		attacking.Go(func() { outcomes[i] = attackers[i].run(t.Context(), addr, defaultAttackDuration(), waitTimeout) })
 	}
 	attacking.Wait()
 	n.check(t)
@@ -89,7 +89,7 @@ func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 	if most > quorumMemory {
 		t.Errorf("the leader's peak memory is %d MiB, want at most %d", most, quorumMemory)
 	}
-	wait.NoError(t, func() error { return more(t, leader, before) })
+	wait.NoError(t, func() error { return leakedResources(t, leader, before) })
 	n.check(t)
 	if now, err := e.Leader(wait.Context(t)); err != nil || now != led {
 		t.Errorf("the leader changed from server %d to server %d (error %v), want no election", led+1, now+1, err)

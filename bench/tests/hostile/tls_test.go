@@ -27,7 +27,7 @@ func TestAbandonedTLSHandshakes_DoNotAffectOtherClients(t *testing.T) {
 		t.Run(a.name, func(t *testing.T) {
 			s := startServer(t, shortHandshakeTimeout, "client.portUnification=true", "netty.server.outstandingHandshake.limit=100", "ssl.handshakeDetectionTimeoutMillis=500",
 				"ssl.keyStore.location="+filepath.Join(dir, "key.pem"), "ssl.trustStore.location="+filepath.Join(dir, "ca.pem"))
-			beside(t, &a, s, newNeighbour(t, s.Addr))
+			attackWithBystander(t, &a, s, newBystander(t, s.Addr))
 		})
 	}
 }

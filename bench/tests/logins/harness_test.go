@@ -78,8 +78,8 @@ func startWith(t *testing.T, kind servers.Kind, lines []string, properties ...st
 	return s
 }
 
-// said waits until a text appears in a server's log the given number of times, and calls a function meanwhile.
-func said(t *testing.T, s *servers.Server, what string, times int, meanwhile func()) {
+// awaitLog waits until a text appears in a server's log the given number of times, and calls a function meanwhile.
+func awaitLog(t *testing.T, s *servers.Server, what string, times int, meanwhile func()) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		log, err := os.ReadFile(s.LogPath)
@@ -137,14 +137,14 @@ func options(t *testing.T, s *servers.Server, file, section string, more ...stri
 
 // kinds are the server implementations under test. Apache ZooKeeper is included only in long runs.
 func kinds() []servers.Kind {
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		return []servers.Kind{servers.Apache, servers.Troupe}
 	}
 	return []servers.Kind{servers.Troupe}
 }
 
-// same compares the outcomes on Troupe and on Apache ZooKeeper, if both have run.
-func same(t *testing.T, what string, answers map[servers.Kind]string) {
+// wantSameResults compares the outcomes on Troupe and on Apache ZooKeeper, if both have run.
+func wantSameResults(t *testing.T, what string, answers map[servers.Kind]string) {
 	t.Helper()
 	if a, b := answers[servers.Apache], answers[servers.Troupe]; a != b && len(answers) > 1 {
 		t.Errorf("%s: the results differ. Apache ZooKeeper:\n%s\nTroupe:\n%s", what, a, b)

@@ -18,22 +18,22 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// center is a private Kerberos KDC.
-type center struct {
+// testKDC is a private Kerberos KDC.
+type testKDC struct {
 	realm string
 	dir   string
 	conf  string // the path of krb5.conf
 }
 
 // startKDC starts a KDC on loopback, and writes a keytab with all principals.
-func startKDC(t *testing.T, realm string, principals ...string) *center {
+func startKDC(t *testing.T, realm string, principals ...string) *testKDC {
 	t.Helper()
 	for _, program := range []string{"krb5kdc", "kdb5_util", "kadmin.local"} {
 		if _, err := exec.LookPath(program); err != nil {
 			servertest.RequireDependency(t, fmt.Errorf("Debian's packages krb5-kdc and krb5-admin-server are needed: %w", err))
 		}
 	}
-	k := &center{realm: realm, dir: t.TempDir()}
+	k := &testKDC{realm: realm, dir: t.TempDir()}
 	addr := k.configure(t)
 	k.run(t, "kdb5_util", "create", "-s", "-r", realm, "-P", "master")
 	for _, p := range principals {
@@ -45,9 +45,9 @@ func startKDC(t *testing.T, realm string, principals ...string) *center {
 }
 
 // configure writes the files of a KDC that will listen on a free port.
-func (k *center) configure(t *testing.T) (addr string) {
+func (k *testKDC) configure(t *testing.T) (addr string) {
 	t.Helper()
-	ports, err := servers.FreePorts(1) // the reservation holds the UDP port, so the KDC listens on TCP only
+	ports, err := servers.ReserveFreePorts(1) // the reservation holds the UDP port, so the KDC listens on TCP only
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func (k *center) configure(t *testing.T) (addr string) {
 }
 
 // serve starts a KDC with the most recently written configuration.
-func (k *center) serve(t *testing.T, addr string) {
+func (k *testKDC) serve(t *testing.T, addr string) {
 	t.Helper()
 	kdc, err := subprocess.Spawn(k.command("krb5kdc", "-n"))
 	if err != nil {
@@ -95,15 +95,15 @@ func (k *center) serve(t *testing.T, addr string) {
 	}
 }
 
-func (k *center) keys() string { return filepath.Join(k.dir, "keytab") }
+func (k *testKDC) keys() string { return filepath.Join(k.dir, "keytab") }
 
-func (k *center) command(name string, args ...string) *exec.Cmd {
+func (k *testKDC) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Env = append(os.Environ(), "KRB5_CONFIG="+k.conf, "KRB5_KDC_PROFILE="+filepath.Join(filepath.Dir(k.conf), "kdc.conf"))
 	return cmd
 }
 
-func (k *center) run(t *testing.T, name string, args ...string) {
+func (k *testKDC) run(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := k.command(name, args...).CombinedOutput(); err != nil {
 		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
@@ -111,12 +111,12 @@ func (k *center) run(t *testing.T, name string, args ...string) {
 }
 
 // jaas writes a JAAS file for a server and its clients.
-func (k *center) jaas(t *testing.T) string {
+func (k *testKDC) jaas(t *testing.T) string {
 	t.Helper()
 	return write(t, "jaas.conf", k.jaasText())
 }
 
-func (k *center) jaasText() (text string) {
+func (k *testKDC) jaasText() (text string) {
 	for section, principal := range map[string]string{"Server": "zookeeper/localhost", "Alice": "alice", "Kafka": "kafka/k1.site"} {
 		text += fmt.Sprintf("%s { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=%q storeKey=true "+
 			"isInitiator=%t useTicketCache=false principal=\"%s@%s\"; };\n", section, k.keys(), section != "Server", principal, k.realm)
@@ -145,7 +145,7 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 			t.Errorf("%s: Troupe's own client got %s, want it accepted", kind, got)
 		}
 	}
-	same(t, "logins by Kerberos", answers)
+	wantSameResults(t, "logins by Kerberos", answers)
 	if a := answers[servers.Troupe]; !strings.Contains(a, "sasl:alice@EXAMPLE.COM] owns") || !strings.Contains(a, "sasl:kafka@EXAMPLE.COM] owns") ||
 		strings.Count(a, ": AuthFailed\n") != 2 {
 		t.Errorf("want two AuthFailed, Troupe's client got:\n%s", a)
@@ -162,7 +162,7 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 	if out, err := exec.Command("cc", "-shared", "-fPIC", "-o", clock, "testdata/clock.c").CombinedOutput(); err != nil {
 		servertest.RequireDependency(t, fmt.Errorf("a C compiler is needed: %w\n%s", err, out))
 	}
-	properties := func(k *center) []string {
+	properties := func(k *testKDC) []string {
 		return append([]string{"-Djava.security.auth.login.config=" + k.jaas(t), "-Djava.security.krb5.conf=" + k.conf}, provider...)
 	}
 	server, addrs := properties(k), map[servers.Kind]string{}
@@ -174,7 +174,7 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 		for kind, addr := range addrs {
 			answers[kind] = java(t, properties, addr, "Alice")
 		}
-		same(t, what, answers)
+		wantSameResults(t, what, answers)
 		if a := answers[servers.Troupe]; a != "Alice: AuthFailed\n" {
 			t.Errorf("%s: client printed %q, want AuthFailed", what, a)
 		}
@@ -222,7 +222,7 @@ func TestKerberos_AcceptsTicketWithOtherKeyVersionAliasOrAddress(t *testing.T) {
 }
 
 // keysOf writes a keytab with the server's key under another version.
-func (k *center) keysOf(t *testing.T, version uint32) string {
+func (k *testKDC) keysOf(t *testing.T, version uint32) string {
 	t.Helper()
 	keys, err := keytab.Load(k.keys() + ".server")
 	if err != nil {

@@ -40,7 +40,7 @@ func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
 		}
 		answers[kind] = java(t, properties, s.Addr, "Bob", "Ann", "Super", "Wrong", "Unknown")
 	}
-	same(t, "logins by DIGEST-MD5", answers)
+	wantSameResults(t, "logins by DIGEST-MD5", answers)
 	if a := answers[servers.Troupe]; !strings.Contains(a, "Bob: SaslAuthenticated [ip:127.0.0.1, sasl:bob] owns sasl:bob, reads /bobs\n") ||
 		!strings.Contains(a, "Ann: SaslAuthenticated [ip:127.0.0.1, sasl:ann] owns sasl:ann, NOAUTH\n") || !strings.Contains(a, "Wrong: AuthFailed") {
 		t.Errorf("want Ann accepted and Wrong refused, Troupe's client got:\n%s", a)

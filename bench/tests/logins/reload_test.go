@@ -25,10 +25,10 @@ func (s *secured) store(t *testing.T, name string, data []byte) {
 	certtest.Write(t, s.dir, map[string][]byte{name: data})
 }
 
-// said waits until a text appears in the server's log the given number of times.
-func (s *secured) said(t *testing.T, what string, times int) {
+// awaitLog waits until a text appears in the server's log the given number of times.
+func (s *secured) awaitLog(t *testing.T, what string, times int) {
 	t.Helper()
-	said(t, s.Server, what, times, func() { _, _ = s.dial(t, nil, nil) })
+	awaitLog(t, s.Server, what, times, func() { _, _ = s.dial(t, nil, nil) })
 }
 
 // connect connects a client that trusts one CA. serial is the serial number of the server's certificate.
@@ -87,20 +87,20 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	const failed, read = "certificates for clients could not be", "certificates for clients were"
 	whole := second.PEM(t)
 	s.store(t, "key.pem", whole[:len(whole)/2])
-	s.said(t, failed, 1)
+	s.awaitLog(t, failed, 1)
 	want("half a file", old, oldClient, first.Certificate.SerialNumber)
 	s.store(t, "key.pem", whole)
-	s.said(t, read, 1)
+	s.awaitLog(t, read, 1)
 	want("a new certificate", old, oldClient, second.Certificate.SerialNumber)
 
 	if _, err := s.dial(t, old, newClient); err == nil {
 		t.Error("a client with a certificate from an untrusted CA was accepted")
 	}
 	s.store(t, "trust.pem", nil)
-	s.said(t, failed, 2)
+	s.awaitLog(t, failed, 2)
 	want("an empty trust store", old, oldClient, second.Certificate.SerialNumber)
 	s.store(t, "trust.pem", next.CertificatePEM())
-	s.said(t, read, 2)
+	s.awaitLog(t, read, 2)
 	want("a new trust store", old, newClient, second.Certificate.SerialNumber)
 	if _, err := s.dial(t, old, oldClient); err == nil {
 		t.Error("a client with a certificate from the old CA was accepted")

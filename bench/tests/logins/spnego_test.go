@@ -26,7 +26,7 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	t.Parallel()
 	k := startKDC(t, "EXAMPLE.COM", "zookeeper/localhost", "HTTP/localhost", "alice", "eve")
 	file := k.jaas(t)
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	if _, err := c.SetACL(t.Context(), "/", own, -1); err != nil {
 		t.Fatal(err)
 	}
-	said(t, s, "the admin server is listening", 1, func() {})
+	awaitLog(t, s, "the admin server is listening", 1, func() {})
 	url, jar := fmt.Sprintf("http://localhost:%d/", ports[0]), filepath.Join(t.TempDir(), "cookies")
 	login := []string{"-c", jar, "-H", "Content-Type: application/json", "-d", `{"ticket":true}`, url + "console/login"}
 	for _, one := range []struct {
@@ -67,7 +67,7 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 }
 
 // cache returns the path of a ticket cache that kinit has filled.
-func (k *center) cache(t *testing.T, user string) string {
+func (k *testKDC) cache(t *testing.T, user string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "tickets")
 	k.run(t, "kinit", "-c", path, "-kt", k.keys(), user)
@@ -75,7 +75,7 @@ func (k *center) cache(t *testing.T, user string) string {
 }
 
 // curl sends an HTTP request with a user's ticket, or anonymously.
-func (k *center) curl(t *testing.T, user string, args ...string) string {
+func (k *testKDC) curl(t *testing.T, user string, args ...string) string {
 	t.Helper()
 	cmd := k.command("curl", append([]string{"-s", "-m", "60"}, args...)...)
 	if user != "" {
@@ -90,7 +90,7 @@ func (k *center) curl(t *testing.T, user string, args ...string) string {
 }
 
 // backUp runs 'troupe backup' as another user of the machine, with a ticket cache and with a keytab, and without either.
-func (k *center) backUp(t *testing.T, s *servers.Server) {
+func (k *testKDC) backUp(t *testing.T, s *servers.Server) {
 	t.Helper()
 	if os.Getuid() != 0 {
 		return // only root can start a process as another user

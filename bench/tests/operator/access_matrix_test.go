@@ -221,7 +221,7 @@ func certificates(t *testing.T) *securitySetup {
 		i := ca.Issue(t, certtest.NamedTemplate(name))
 		return &tls.Certificate{Certificate: [][]byte{i.Certificate.Raw}, PrivateKey: i.Key}
 	}
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

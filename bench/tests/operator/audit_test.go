@@ -11,7 +11,7 @@ import (
 // leadership transfer.
 func TestAudit_RecordsRestoreAndLeadershipTransfer(t *testing.T) {
 	alone, ensemble := start(t, 1, withSuper)[0], start(t, 3, withSuper)
-	leader := in(t, ensemble, monitor.Leader)
+	leader := awaitMode(t, ensemble, monitor.ModeLeader)
 	_, snapshot, _ := fetch(t, "GET", alone.commands+"/commands/snapshot", "ip", "")
 	for _, c := range []struct {
 		*server

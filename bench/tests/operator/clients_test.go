@@ -47,7 +47,7 @@ func TestTop_HidesUsersAndPathsFromUnauthorizedCallers(t *testing.T) {
 		if status, text, _ := fetch(t, "POST", step.url, step.auth, ""); status != step.status {
 			t.Fatalf("end_session as %s = %d %s, want %d", step.auth, status, text, step.status)
 		}
-		d := wait.For(t, s.adminEvents)
+		d := wait.Receive(t, s.adminEvents)
 		if ok := step.status == http.StatusOK; d.Operation != "endSession" || d.Failed == ok || d.Session != c.SessionID() || ok && len(d.Users) != 1 {
 			t.Errorf("audit event for status %d = %+v, want endSession of %v", step.status, d, c.SessionID())
 		}

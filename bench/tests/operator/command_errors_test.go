@@ -87,16 +87,16 @@ func TestShed_ClosesConnectionsButKeepsSessions(t *testing.T) {
 func TestHealth_LeaderlessMemberIsLiveButNotReady(t *testing.T) {
 	all := start(t, 3, nil)
 	s := all[0]
-	shows(t, s.commands+"/livez", http.StatusOK, "")
-	shows(t, s.commands+"/readyz", http.StatusOK, "")
+	awaitPage(t, s.commands+"/livez", http.StatusOK, "")
+	awaitPage(t, s.commands+"/readyz", http.StatusOK, "")
 	all[1].Stop()
 	all[2].Stop()
-	shows(t, s.commands+"/readyz", http.StatusServiceUnavailable, `\[-\] leader: `)
-	shows(t, s.commands+"/livez", http.StatusOK, "")
+	awaitPage(t, s.commands+"/readyz", http.StatusServiceUnavailable, `\[-\] leader: `)
+	awaitPage(t, s.commands+"/livez", http.StatusOK, "")
 	if _, text, _ := fetch(t, "GET", s.commands+"/commands/ruok", "", ""); !strings.Contains(text, "not currently serving") {
 		t.Errorf("ruok = %s, want \"not currently serving\"", text)
 	}
-	if text := shows(t, s.export, http.StatusOK, "\nlooking_count "); strings.Contains(text, "\nznode_count ") {
+	if text := awaitPage(t, s.export, http.StatusOK, "\nlooking_count "); strings.Contains(text, "\nznode_count ") {
 		t.Errorf("without a leader, the metrics are %s; want no znode_count", text)
 	}
 }

@@ -53,8 +53,8 @@ func TestCommands_ReturnSameJSONFieldsAsZooKeeper(t *testing.T) {
 	if len(want) < 70 {
 		t.Fatalf("only %d answers to compare", len(want))
 	}
-	alone, ensemble := start(t, 1, resetting), start(t, 3, resetting)
-	shows(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`) // wait for the snapshot that the server takes at startup
+	alone, ensemble := start(t, 1, allowResetCommands), start(t, 3, allowResetCommands)
+	awaitPage(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`) // wait for the snapshot that the server takes at startup
 	load(t, alone)
 	load(t, ensemble)
 	end := time.Now().Add(time.Minute) // some fields appear only once the server has a first sample
@@ -62,7 +62,7 @@ func TestCommands_ReturnSameJSONFieldsAsZooKeeper(t *testing.T) {
 		role, command, _ := strings.Cut(key, " ")
 		s := alone[0]
 		if role != "alone" {
-			s = in(t, ensemble, role)
+			s = awaitMode(t, ensemble, role)
 		}
 		err := s.hasFields(t, command, fields)
 		for ; err != nil && time.Now().Before(end); err = s.hasFields(t, command, fields) {

@@ -33,7 +33,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	var ports []int
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	all := start(t, 3, func(c *config.Config) {
-		one, err := servers.FreePorts(1)
+		one, err := servers.ReserveFreePorts(1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 func TestConsole_ShowsLearnerOutsideTheMembership(t *testing.T) {
 	change := func(c *config.Config) { c.Reconfig, c.QuorumSecret = true, config.Secret("a secret of all servers") }
 	all := start(t, 3, change)
-	ports, err := servers.FreePorts(2)
+	ports, err := servers.ReserveFreePorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 			for _, one := range got.Servers {
 				known := one.Missing != nil && *one.Missing == 0 && one.Serving != nil && *one.Serving
 				current = current && one.Leads == (one.ID == got.Leader) && known != one.Leads
-				if one.This && (s.facts.Mode() == monitor.Leader) != one.Leads {
+				if one.This && (s.facts.Mode() == monitor.ModeLeader) != one.Leads {
 					t.Fatalf("the response has the wrong role for the server that sent it: %s", text)
 				}
 			}

@@ -98,7 +98,7 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.run("document.querySelector('#dialog form').requestSubmit()")
 	b.await("location.hash === '#tree/secret' && " + shows("Children (0)"))
 
-	beginsEarlier(t, b, s.commands+"/console/?again")
+	checkChartHasHistory(t, b, s.commands+"/console/?again")
 
 	b.screen(360, 740, true)
 	b.run("document.getElementById('language').click(); location.hash = '#tree/' + encodeURIComponent(" + fmt.Sprintf("%q", markup[1:]) + ")")
@@ -107,15 +107,15 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	if b.run("document.querySelectorAll('img, #znode b').length + document.title") != "0트리 – Troupe" {
 		t.Errorf("markup stored in a znode was rendered, want it escaped: %s", b.run("document.body.innerHTML"))
 	}
-	fitsAPhone(t, b)
+	checkMobileLayout(t, b)
 	if text := b.run("document.body.innerText"); strings.Contains(text, "undefined") {
 		t.Errorf("the page shows \"undefined\":\n%s", text)
 	}
 }
 
-// beginsEarlier reloads the console, and checks that a chart has more points than the page has polled for: it includes
+// checkChartHasHistory reloads the console, and checks that a chart has more points than the page has polled for: it includes
 // the server's history.
-func beginsEarlier(t *testing.T, b *browser, address string) {
+func checkChartHasHistory(t *testing.T, b *browser, address string) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); b.run("fetch('course').then((a) => a.json()).then(({ looks }) => looks.length > 3)") != "true"; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -132,8 +132,8 @@ func linesOf(selector string) string {
 	return fmt.Sprintf("Math.max(...[...document.querySelectorAll(%q)].map((e) => { const r = document.createRange(); r.selectNodeContents(e); return r.getClientRects().length; }))", selector)
 }
 
-// fitsAPhone checks each page in both languages on the smallest screens: nothing overflows, and no number wraps.
-func fitsAPhone(t *testing.T, b *browser) {
+// checkMobileLayout checks each page in both languages on the smallest screens: nothing overflows, and no number wraps.
+func checkMobileLayout(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
 	for range 2 {

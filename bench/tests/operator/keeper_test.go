@@ -14,8 +14,8 @@ import (
 	"troupe/wire"
 )
 
-// say sends a four-letter word by HTTP, as to a ClickHouse Keeper.
-func (s *server) say(t *testing.T, word string) string {
+// fourLetterWordByHTTP sends a four-letter word by HTTP, as to a ClickHouse Keeper.
+func (s *server) fourLetterWordByHTTP(t *testing.T, word string) string {
 	t.Helper()
 	status, text, _ := fetch(t, "GET", s.commands+"/api/v1/commands/"+word, "", "")
 	var answer struct{ Result string }
@@ -34,31 +34,31 @@ func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	asked, err := strconv.Atoi(all[0].say(t, "csnp"))
+	asked, err := strconv.Atoi(all[0].fourLetterWordByHTTP(t, "csnp"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	wait.Until(t, "a checkpoint is written", func() bool {
-		info := regexp.MustCompile(`last_snapshot_idx\t(\d+)\n`).FindStringSubmatch(all[0].say(t, "lgif"))
+		info := regexp.MustCompile(`last_snapshot_idx\t(\d+)\n`).FindStringSubmatch(all[0].fourLetterWordByHTTP(t, "lgif"))
 		saved, err := strconv.Atoi(info[1])
 		return err == nil && saved >= asked
 	})
 	for _, next := range all {
 		wait.Until(t, "the server has a leader to ask", func() bool { return next.facts.Mode() != "" })
-		if got := next.say(t, "rqld"); got != "Sent leadership request to leader." {
+		if got := next.fourLetterWordByHTTP(t, "rqld"); got != "Sent leadership request to leader." {
 			t.Fatalf("rqld = %q, want Keeper's confirmation", got)
 		}
-		wait.Until(t, "the server that asked for it leads", func() bool { return next.facts.Mode() == monitor.Leader })
+		wait.Until(t, "the server that asked for it leads", func() bool { return next.facts.Mode() == monitor.ModeLeader })
 		wait.Until(t, "it has both followers", func() bool {
-			mntr := next.say(t, "mntr")
+			mntr := next.fourLetterWordByHTTP(t, "mntr")
 			return strings.Contains(mntr, "\nzk_followers\t2\n") && strings.Contains(mntr, "\nzk_synced_followers\t2\n")
 		})
 	}
 	last := all[2]
-	if got := last.say(t, "ydld"); got != "Sent yield leadership request to leader." {
+	if got := last.fourLetterWordByHTTP(t, "ydld"); got != "Sent yield leadership request to leader." {
 		t.Fatalf("ydld = %q, want Keeper's confirmation", got)
 	}
-	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == monitor.Follower })
+	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == monitor.ModeFollower })
 	if _, err := c.Create(t.Context(), "/b", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
 		t.Errorf("a create after five leadership transfers failed: %v", err)
 	}

@@ -42,7 +42,7 @@ type server struct {
 // start starts servers, which form an ensemble if there are several, and waits until they serve.
 func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 	t.Helper()
-	ports, err := servers.FreePorts(2 * n)
+	ports, err := servers.ReserveFreePorts(2 * n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,14 +76,14 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 		return !slices.ContainsFunc(all, func(s *server) bool { return s.facts.Mode() == "" })
 	})
 	if n > 1 {
-		leader := in(t, all, monitor.Leader)
+		leader := awaitMode(t, all, monitor.ModeLeader)
 		wait.Until(t, "the leader knows that all are up to date", func() bool { return int(leader.facts.Metrics.Ensemble.SyncedFollowers.Load()) == n-1 })
 	}
 	return all
 }
 
-// in waits until one of the servers is in a mode, and returns it.
-func in(t *testing.T, all []*server, mode string) *server {
+// awaitMode waits until one of the servers is in a mode, and returns it.
+func awaitMode(t *testing.T, all []*server, mode string) *server {
 	t.Helper()
 	var i int
 	wait.Until(t, "a server is "+mode, func() bool {
@@ -93,8 +93,8 @@ func in(t *testing.T, all []*server, mode string) *server {
 	return all[i]
 }
 
-// shows waits until a page has the given status and matches a regular expression. It returns the page's text.
-func shows(t *testing.T, url string, status int, pattern string) string {
+// awaitPage waits until a page has the given status and matches a regular expression. It returns the page's text.
+func awaitPage(t *testing.T, url string, status int, pattern string) string {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
 	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
@@ -108,8 +108,8 @@ func shows(t *testing.T, url string, status int, pattern string) string {
 	}
 }
 
-// resetting whitelists the four-letter words that reset statistics.
-func resetting(c *config.Config) {
+// allowResetCommands whitelists the four-letter words that reset statistics.
+func allowResetCommands(c *config.Config) {
 	for _, word := range []string{"srst", "crst", "stmk"} {
 		c.FourLetterWords[word] = true
 	}

@@ -78,7 +78,7 @@ func serveLoad(addrs []string) error {
 	defer cancel()
 	var writers []*pinnedWriter
 	for i, addr := range addrs {
-		l, err := clients.Start(ctx, clients.Options{Servers: []string{addr}, Client: javaClient(), Root: fmt.Sprint("/load", i), Writers: 1, ThinkTime: 5 * time.Millisecond})
+		l, err := clients.Start(ctx, clients.Options{Servers: []string{addr}, ClientOptions: javaClient(), Root: fmt.Sprint("/load", i), Writers: 1, ThinkTime: 5 * time.Millisecond})
 		if err != nil {
 			return err
 		}
@@ -160,7 +160,7 @@ func (w *pinnedWriter) check(ctx context.Context, restarted []string) error {
 	first := log[w.checked]
 	for i := w.checked; i < len(log); i++ {
 		e := &log[i]
-		if lost := e.ConnNumber != first.ConnNumber || !e.EndedAt.IsZero() && !e.Answered; lost && !slices.Contains(restarted, host) {
+		if lost := e.ConnIndex != first.ConnIndex || !e.EndedAt.IsZero() && !e.Answered; lost && !slices.Contains(restarted, host) {
 			return fmt.Errorf("the client of %s lost its connection at %v, want that only on %q", host, e, restarted)
 		}
 		if e.Acknowledged() {

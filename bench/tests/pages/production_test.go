@@ -84,7 +84,7 @@ curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 `
 	restart := "ssh root@zk2 sh -ex <<'END'\ncd /etc/troupe\n" + commandsOf(t, "operating", "## Rolling restart", "## Reload the configuration") + "END\n"
 	out := carryOut(t, threeMachines+deploy+afterwards+restart, programs)
-	says(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digests match", "sasl: app",
+	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digests match", "sasl: app",
 		"\nrefused without a certificate", "\nrefused without a password", "\nhas_quorum 1", "\ntroupe_backup_last_success",
 		"it is safe to stop server 2", "STOPPED", "healthy: 3 of 3 voters healthy", "reloaded")
 	if strings.Contains(out, "world-readable") {
@@ -95,7 +95,7 @@ curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 func TestQuickstart_DocumentedCommandsWork(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, commandsOf(t, "quickstart", "## Run a standalone server"), nil)
-	says(t, out, "Mode: standalone", "Created /greeting", "\nhello\n", "STOPPED")
+	wantInOrder(t, out, "Mode: standalone", "Created /greeting", "\nhello\n", "STOPPED")
 }
 
 func TestAuthentication_SuperUserBypassesACLs(t *testing.T) {
@@ -105,5 +105,5 @@ troupe cli setAcl /jobs ip:192.0.2.1:r
 troupe cli get /jobs || echo refused
 troupe cli --auth-file super.auth get /jobs
 `, nil)
-	says(t, out, "\nrefused\n", "\nfirst\n")
+	wantInOrder(t, out, "\nrefused\n", "\nfirst\n")
 }

@@ -28,14 +28,16 @@ func copyToOthers(name string) string {
 	return fmt.Sprintf("for host in zk2 zk3; do ssh root@zk1 cat /etc/troupe/%s | ssh root@$host 'umask 077; cat > /etc/troupe/%[1]s'; done\n", name)
 }
 
-// halfway returns a script that runs one step of a credential rotation on zk1, restarts zk2 while the servers'
+// withMixedCredentials returns a script that runs one step of a credential rotation on zk1, restarts zk2 while the servers'
 // credentials differ, and then runs the step on the other machines.
-func halfway(step string) string { return on(step, "zk1") + restart("zk2") + on(step, "zk2", "zk3") }
+func withMixedCredentials(step string) string {
+	return on(step, "zk1") + restart("zk2") + on(step, "zk2", "zk3")
+}
 
 // wantCleanReloads checks that no command has asked for a restart, or has found a secret that others can read.
 func wantCleanReloads(t *testing.T, out string) {
 	t.Helper()
-	says(t, out, "reloaded: the configuration and credentials on disk are in use")
+	wantInOrder(t, out, "reloaded: the configuration and credentials on disk are in use")
 	if found := regexp.MustCompile(`(?im)^(reloaded, but|warning:.*(readable|differ)).*`).FindAllString(out, -1); found != nil {
 		t.Errorf("got %q, want no such message", found)
 	}
@@ -46,7 +48,7 @@ func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T
 	const port, passwords = ":2181", "## Rotate a SASL password"
 	secret, password := stepsOf(t, "rotation", "## Rotate the quorum secret", 4), stepsOf(t, "rotation", passwords, 3)
 	super := stepsOf(t, "rotation", "## Rotate the super user's password", 4)
-	bothPasswords := blocksIn(below(t, "rotation", passwords), regexp.MustCompile("(?ms)^( *)```jaas\n(.*?)^ *```$"))
+	bothPasswords := blocksIn(sectionOf(t, "rotation", passwords), regexp.MustCompile("(?ms)^( *)```jaas\n(.*?)^ *```$"))
 	const module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
 	clientUses := func(password string) string {
 		return fmt.Sprintf("echo 'Client { %s username=\"kafka\" password=%q; };' > client.conf\n", module, password)
@@ -60,7 +62,7 @@ func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T
 		onAll("umask 077\necho the first quorum secret > secret\necho 'Server { "+module+" user_kafka=\"the old password\"; };' > jaas.conf") +
 		clientUses("the old password") + "export CLIENT_JVMFLAGS=-Djava.security.auth.login.config=/run/client.conf\n" + startUnderLoad("troupe", port) +
 		"troupe cli --server zk1 create /kafka x sasl:kafka:r\ntroupe cli --server zk1 create /private x ip:192.0.2.1:r\n"
-	rotateSecret := on(secret[1], "zk1") + copyToOthers("secret.new") + halfway(secret[2]) + halfway(secret[3]) + halfway(secret[4])
+	rotateSecret := on(secret[1], "zk1") + copyToOthers("secret.new") + withMixedCredentials(secret[2]) + withMixedCredentials(secret[3]) + withMixedCredentials(secret[4])
 	rotatePassword := onAll("cat > jaas.conf <<END\n"+bothPasswords+"END\n"+password[1]) + authenticates("sasl:kafka:the old password", "/kafka", true) +
 		clientUses("the new password") + onAll(password[3]) + authenticates("sasl:kafka:the new password", "/kafka", true)
 	rotateSuper := on("export TROUPE_AUTH=digest:super:new\n"+super[1], "zk1") + copyToOthers("super.line") + onAll(super[2]) +
@@ -89,7 +91,7 @@ export CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.
 ` + onAll("chmod 640 server.pem") + startUnderLoad("troupe", port)
 	replaceCA := ca[1] + "for host in zk1 zk2 zk3; do scp ca2.pem root@$host:/etc/troupe/; done\n" +
 		onAll(ca[2]) + "cat ca2.pem >> trust.pem\n" + ca[3] +
-		"for host in zk1 zk2 zk3; do scp $host.pem root@$host:/etc/troupe/server.pem.new; done\n" + halfway(renew) + "cp client.pem own.pem\n" +
+		"for host in zk1 zk2 zk3; do scp $host.pem root@$host:/etc/troupe/server.pem.new; done\n" + withMixedCredentials(renew) + "cp client.pem own.pem\n" +
 		onAll(ca[5]) + "cp ca2.pem trust.pem\n" + restart("zk3") + cliOnAll(port, "ls /", true) + finishLoad +
 		cliOnAll(port, "--timeout 1000 --tls-ca ca2.pem --tls-cert old-client.pem ls /", false)
 	changeSuperUser := `openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=admin2 -CA ca2.pem -CAkey ca2.key -keyout admin2.key -out admin2.pem

@@ -53,7 +53,7 @@ func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T
 		undo+"load verify\n", programs)
 	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)
 	const held = "cluster version: 6 (held; 'troupe ensemble finalize' raises it to 7"
-	says(t, out, slices.Concat([]string{"A server would start with it."}, restarts, []string{held}, restarts, restarts,
+	wantInOrder(t, out, slices.Concat([]string{"A server would start with it."}, restarts, []string{held}, restarts, restarts,
 		[]string{held, "the upgrade is finalized: cluster version 7", "/var/tmp/downgrade/version-2/snapshot.", "Equal: ", "cluster version: 7"})...)
 }
 
@@ -64,5 +64,5 @@ func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
 	out := carryOut(t, plain+"troupe stop zoo.cfg\nrm -r /var/lib/troupe/*\ntroupe-previous start zoo.cfg\n"+
 		upgrade[1]+"troupe restart zoo.cfg\ntroupe cli create /new written\ntroupe-previous restart zoo.cfg\ntroupe cli get /new\n"+
 		"troupe restart zoo.cfg\n"+upgrade[6]+"troupe-previous restart zoo.cfg || echo refused\n", programs)
-	says(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 7", "\nrefused\n")
+	wantInOrder(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 7", "\nrefused\n")
 }

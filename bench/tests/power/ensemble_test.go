@@ -25,8 +25,8 @@ func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2)
-	s.more(2)
-	s.try(trial{few: 1, judge: s.recovers})
+	s.awaitWrites(2)
+	s.simulateLosses(powerLossPlan{defaultCount: 1, check: s.recovers})
 }
 
 // TestElection_SurvivesPowerLoss: the leader is killed, and comes back as a follower. After the power loss, any two
@@ -37,14 +37,14 @@ func TestElection_SurvivesPowerLoss(t *testing.T) {
 	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2)
 	from := s.steps()
-	s.more(3)
+	s.awaitWrites(3)
 	leader, err := s.leader()
 	require.NoError(s.T, err)
 	s.kill(leader)
-	s.more(8)
+	s.awaitWrites(8)
 	require.NoError(s.T, s.start(leader))
-	s.more(3)
-	s.try(trial{from: from, few: 1, judge: func(c cut) error {
+	s.awaitWrites(3)
+	s.simulateLosses(powerLossPlan{from: from, defaultCount: 1, check: func(c powerLoss) error {
 		late := (c.steps + int(c.loss)) % 3
 		first := slices.Delete(s.all(), late, late+1)
 		for _, which := range [][]int{first, {late}} {
@@ -52,7 +52,7 @@ func TestElection_SurvivesPowerLoss(t *testing.T) {
 				return err
 			}
 		}
-		return s.have(s.told(c.at), s.all()...)
+		return s.checkTrees(s.requestLogsAt(c.at), s.all()...)
 	}})
 }
 
@@ -62,8 +62,8 @@ func TestElection_SurvivesPowerLoss(t *testing.T) {
 func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 4, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=", "server.4=")
 	lists := [][]int{{0, 1, 2}, {0, 1, 2, 3}}
-	s.list(lists[0], 0, 1, 2)
-	s.list(lists[1], 3)
+	s.writeDynamicConfig(lists[0], 0, 1, 2)
+	s.writeDynamicConfig(lists[1], 3)
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2, 3)
@@ -71,14 +71,14 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 	require.NoError(s.T, s.launch(3))
 	s.change(&wire.Reconfig{Joining: s.lines(3)[0], ConfigID: -1}, lists[1])
 	changed := []time.Time{time.Now()}
-	s.more(2)
+	s.awaitWrites(2)
 	leader, err := s.leader()
 	require.NoError(s.T, err)
 	lists = append(lists, slices.Delete(s.all(), leader, leader+1))
 	s.change(&wire.Reconfig{Leaving: fmt.Sprint(leader + 1), ConfigID: -1}, lists[2])
 	changed = append(changed, time.Now())
-	s.more(2)
-	s.try(trial{from: from, few: 1, judge: func(c cut) error {
+	s.awaitWrites(2)
+	s.simulateLosses(powerLossPlan{from: from, defaultCount: 1, check: func(c powerLoss) error {
 		if err := s.launch(s.all()...); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 		sure, _ := slices.BinarySearchFunc(changed, c.at, time.Time.Compare)
 		for _, list := range lists[sure:min(sure+2, len(lists))] {
 			if slices.Equal(s.members(tree[listPath].Data), list) {
-				return s.have(s.told(c.at), list...)
+				return s.checkTrees(s.requestLogsAt(c.at), list...)
 			}
 		}
 		return fmt.Errorf("after %d acknowledged reconfigurations, the membership is\n%s", sure, tree[listPath].Data)
@@ -102,23 +102,23 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 // soon as both servers have logged the change.
 func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	s := newSite(t, 3, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=")
-	s.list(s.all(), s.all()...)
+	s.writeDynamicConfig(s.all(), s.all()...)
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1)
 	require.NoError(s.T, s.load.Stop())
 	s.change(&wire.Reconfig{Leaving: "3", ConfigID: -1}, []int{0, 1})
-	s.happens(0, "rename .* to 1/servers")
-	s.happens(0, "rename .* to 2/servers")
+	s.awaitDiskOp(0, "rename .* to 1/servers")
+	s.awaitDiskOp(0, "rename .* to 2/servers")
 	r := s.unmount()
 	for steps := 1; steps <= len(r.Steps); steps++ {
-		if image := r.ImageAfterPowerLoss(steps, disk.LoseNothing); logsList(image, "1/") && logsList(image, "2/") {
-			require.NoError(s.T, s.after(image, cutAfter(r, steps, disk.LoseNothing), func(c cut) error {
-				s.list([]int{0, 1}, 0, 1)
+		if image := r.ImageAfterPowerLoss(steps, disk.LoseNothing); logsMembership(image, "1/") && logsMembership(image, "2/") {
+			require.NoError(s.T, s.after(image, cutAfter(r, steps, disk.LoseNothing), func(c powerLoss) error {
+				s.writeDynamicConfig([]int{0, 1}, 0, 1)
 				if err := s.start(0, 1); err != nil {
 					return err
 				}
-				return s.have(s.told(c.at), 0, 1)
+				return s.checkTrees(s.requestLogsAt(c.at), 0, 1)
 			}))
 			return
 		}
@@ -126,8 +126,8 @@ func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	t.Fatal("the servers have not logged the change")
 }
 
-// logsList reports whether a server's WAL in a disk image contains a membership change.
-func logsList(image disk.Image, folder string) bool {
+// logsMembership reports whether a server's WAL in a disk image contains a membership change.
+func logsMembership(image disk.Image, folder string) bool {
 	for name, f := range image {
 		if strings.HasPrefix(name, folder+"data/troupe/log") && bytes.Contains(f.Data, []byte("server.2=")) {
 			return true
@@ -136,8 +136,8 @@ func logsList(image disk.Image, folder string) bool {
 	return false
 }
 
-// list writes a dynamicConfigFile with the given members for each of the listed servers.
-func (s *site) list(members []int, which ...int) {
+// writeDynamicConfig writes a dynamicConfigFile with the given members for each of the listed servers.
+func (s *site) writeDynamicConfig(members []int, which ...int) {
 	s.Helper()
 	for _, i := range which {
 		s.set(i, "dynamicConfigFile="+s.path(i, "servers"))

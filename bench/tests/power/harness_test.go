@@ -47,7 +47,7 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	}
 	t.Parallel()
 	s := &site{T: t, dir: t.TempDir(), program: servertest.TroupeBinary(t), running: make([]*servers.Server, size)}
-	ports, err := servers.FreePorts(4 * size)
+	ports, err := servers.ReserveFreePorts(4 * size)
 	require.NoError(s.T, err)
 	s.ports = slices.Collect(slices.Chunk(ports, 4))
 	for i := range size {
@@ -135,7 +135,7 @@ func (s *site) enter() error {
 func (s *site) launch(which ...int) error {
 	for _, i := range which {
 		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
-			ListenOnly: true, EnterNamespace: s.enter})
+			WaitOnlyForPort: true, EnterNamespace: s.enter})
 		if err != nil {
 			return fmt.Errorf("server.%d: %w", i+1, err)
 		}
@@ -191,7 +191,7 @@ func (s *site) troupe(args ...string) (string, error) {
 	var out bytes.Buffer
 	cmd := exec.CommandContext(wait.WithTimeout(s.T, waitTimeout), s.program, args...)
 	cmd.Stdout, cmd.Stderr = &out, &out
-	child, err := subprocess.SpawnFrom(s.enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(s.enter, cmd)
 	if err != nil {
 		return "", err
 	}
@@ -220,14 +220,14 @@ func (s *site) writeAs(o clients.Options) {
 	s.load = l
 }
 
-// more waits until each client has n more acknowledged writes.
-func (s *site) more(n int64) {
+// awaitWrites waits until each client has n more acknowledged writes.
+func (s *site) awaitWrites(n int64) {
 	s.Helper()
 	require.NoError(s.T, s.load.AwaitWritesPerWriter(wait.WithTimeout(s.T, waitTimeout), n))
 }
 
-// told returns the clients' request logs as of a point in time.
-func (s *site) told(at time.Time) map[string]clients.RequestLog {
+// requestLogsAt returns the clients' request logs as of a point in time.
+func (s *site) requestLogsAt(at time.Time) map[string]clients.RequestLog {
 	accounts := s.load.RequestLogs()
 	for root, a := range accounts {
 		accounts[root] = a.AsOf(at)
@@ -250,8 +250,8 @@ func (s *site) tree(i int) (tree clients.Tree, err error) {
 	return tree, err
 }
 
-// have returns an error unless the given servers have the same tree, and it is consistent with the clients' histories.
-func (s *site) have(accounts map[string]clients.RequestLog, which ...int) error {
+// checkTrees returns an error unless the given servers have the same tree, and it is consistent with the clients' histories.
+func (s *site) checkTrees(accounts map[string]clients.RequestLog, which ...int) error {
 	first, err := s.tree(which[0])
 	if err != nil {
 		return err
@@ -271,11 +271,11 @@ func (s *site) have(accounts map[string]clients.RequestLog, which ...int) error 
 }
 
 // recovers is the default check after a simulated power loss: all servers start, and have every acknowledged write.
-func (s *site) recovers(c cut) error {
+func (s *site) recovers(c powerLoss) error {
 	if err := s.start(s.all()...); err != nil {
 		return err
 	}
-	return s.have(s.told(c.at), s.all()...)
+	return s.checkTrees(s.requestLogsAt(c.at), s.all()...)
 }
 
 // logs returns the tails of the servers' logs.

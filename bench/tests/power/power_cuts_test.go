@@ -31,22 +31,22 @@ func long(t *testing.T) {
 	}
 }
 
-// cut is a simulated power loss at one point in the recorded sequence of disk operations.
-type cut struct {
+// powerLoss is a simulated power loss at one point in the recorded sequence of disk operations.
+type powerLoss struct {
 	steps int // number of disk operations completed before the power loss
 	loss  disk.LossMode
 	at    time.Time // the last moment before the next disk operation
 }
 
-// trial selects the points at which a test simulates a power loss (cuts), and says how to check the recovery.
-type trial struct {
-	from   int      // index of the first disk operation after which power may be lost; earlier ones are setup
-	few    int      // number of random power losses by default; long tests try three times as many
-	always string   // regular expression for the disk operations after which a power loss is always simulated
-	after  []int    // operation counts after which a power loss destroys everything unsynced
-	spared []string // directories on the disk that lose nothing
-	// judge starts servers on the surviving files, and returns any violation.
-	judge func(cut) error
+// powerLossPlan selects the points at which a test simulates a power loss (cuts), and says how to check the recovery.
+type powerLossPlan struct {
+	from         int      // index of the first disk operation after which power may be lost; earlier ones are setup
+	defaultCount int      // number of random power losses by default; long tests try three times as many
+	always       string   // regular expression for the disk operations after which a power loss is always simulated
+	after        []int    // operation counts after which a power loss destroys everything unsynced
+	spared       []string // directories on the disk that lose nothing
+	// check starts servers on the surviving files, and returns any violation.
+	check func(powerLoss) error
 }
 
 // budget returns the number of simulated power losses to try.
@@ -59,28 +59,28 @@ func (s *site) budget(few int) int {
 		n, err := strconv.Atoi(value)
 		require.NoError(s.T, err)
 		return n
-	case servertest.LongEnabled():
+	case servertest.LongTestsEnabled():
 		return 3 * few
 	}
 	return few
 }
 
-func cutAfter(r *disk.Recording, steps int, loss disk.LossMode) cut {
+func cutAfter(r *disk.Recording, steps int, loss disk.LossMode) powerLoss {
 	if steps == len(r.Steps) {
-		return cut{steps, loss, time.Now()}
+		return powerLoss{steps, loss, time.Now()}
 	}
-	return cut{steps, loss, r.Steps[steps].At}
+	return powerLoss{steps, loss, r.Steps[steps].At}
 }
 
 var numbers = regexp.MustCompile(`\d+`)
 
-// cuts selects the power losses to simulate, each of which leaves different files. Among those that leave the same
+// selectLosses selects the power losses to simulate, each of which leaves different files. Among those that leave the same
 // files it takes the latest, when the most writes were acknowledged. Every kind of disk operation gets one power loss
 // before any gets a second, so that log appends do not dominate. The final one follows the last operation, and loses
 // everything unsynced.
-func (t *trial) cuts(r *disk.Recording, budget int) []cut {
-	var all []cut
-	kinds, turn := map[string]int{}, map[cut]int{}
+func (t *powerLossPlan) selectLosses(r *disk.Recording, budget int) []powerLoss {
+	var all []powerLoss
+	kinds, turn := map[string]int{}, map[powerLoss]int{}
 	for steps := t.from + 1; steps <= len(r.Steps); steps++ {
 		for _, loss := range []disk.LossMode{disk.LoseNothing, disk.LoseAll, disk.LoseData, disk.LoseDirEntries, disk.TornWrites, disk.TornWrites + 1, disk.TornWrites + 2} {
 			all = append(all, cutAfter(r, steps, loss))
@@ -92,8 +92,8 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 		turn[c] = kinds[kind]
 		kinds[kind]++
 	}
-	slices.SortStableFunc(all, func(a, b cut) int { return cmp.Compare(turn[a], turn[b]) })
-	last := map[uint64]cut{}
+	slices.SortStableFunc(all, func(a, b powerLoss) int { return cmp.Compare(turn[a], turn[b]) })
+	last := map[uint64]powerLoss{}
 	for _, c := range all {
 		if len(last) >= budget {
 			break
@@ -111,19 +111,19 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 	for _, steps := range t.after {
 		chosen = append(chosen, cutAfter(r, steps, disk.LoseAll))
 	}
-	slices.SortFunc(chosen, func(a, b cut) int { return cmp.Compare(a.steps, b.steps) })
+	slices.SortFunc(chosen, func(a, b powerLoss) int { return cmp.Compare(a.steps, b.steps) })
 	return append(chosen, cutAfter(r, len(r.Steps), disk.LoseAll))
 }
 
-// try stops recording disk operations, simulates each power loss that the trial selects, and checks the recovery.
-func (s *site) try(t trial) {
+// simulateLosses stops recording disk operations, simulates each power loss that the trial selects, and checks the recovery.
+func (s *site) simulateLosses(t powerLossPlan) {
 	s.Helper()
 	require.NoError(s.T, s.load.Stop())
 	r := s.unmount()
-	cuts, failed := t.cuts(r, s.budget(t.few)), 0
+	cuts, failed := t.selectLosses(r, s.budget(t.defaultCount)), 0
 	for _, c := range cuts {
 		image := r.ImageAfterPowerLoss(c.steps, c.loss, t.spared...)
-		err := s.after(image, c, t.judge)
+		err := s.after(image, c, t.check)
 		if err == nil {
 			continue
 		}
@@ -141,7 +141,7 @@ func (s *site) try(t trial) {
 }
 
 // after restores the files that a simulated power loss has left, runs the check, and stops the servers.
-func (s *site) after(image disk.Image, c cut, judge func(cut) error) error {
+func (s *site) after(image disk.Image, c powerLoss, judge func(powerLoss) error) error {
 	s.Helper()
 	require.NoError(s.T, image.Write(s.root()))
 	for i := range s.running {
@@ -162,8 +162,8 @@ func lastSteps(r *disk.Recording, steps int) (text string) {
 // steps returns the number of disk operations recorded so far.
 func (s *site) steps() int { return len(s.disk.Steps()) }
 
-// happens waits until a disk operation, at the given index or later, matches a regular expression.
-func (s *site) happens(from int, pattern string) {
+// awaitDiskOp waits until a disk operation, at the given index or later, matches a regular expression.
+func (s *site) awaitDiskOp(from int, pattern string) {
 	s.Helper()
 	want := regexp.MustCompile(pattern)
 	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {

@@ -57,15 +57,15 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	var ended []time.Time
 	var least []wire.Zxid // the lowest zxid that each backup may have
 	for i, more := range [][]string{nil, nil, {"--whole"}} {
-		s.more(3)
+		s.awaitWrites(3)
 		least = append(least, s.load.Writers[0].RequestLog().LastAckedZxid())
 		if s.backUp(to, more...); i == 0 {
 			from = s.steps()
 		}
 		ended = append(ended, time.Now())
 	}
-	s.more(1)
-	s.try(trial{from: from, few: 1, judge: func(c cut) error {
+	s.awaitWrites(1)
+	s.simulateLosses(powerLossPlan{from: from, defaultCount: 1, check: func(c powerLoss) error {
 		require.NoError(s.T, os.RemoveAll(s.path(0, "data")))
 		zxid, err := s.restore(to)
 		if err == nil {
@@ -79,7 +79,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return s.have(s.load.LogsAsOfRestore(zxid), 0)
+		return s.checkTrees(s.load.LogsAfterRestore(zxid), 0)
 	}})
 }
 
@@ -94,9 +94,9 @@ func testRestore(t *testing.T, logDir string) {
 	s.set(0, "dataLogDir="+s.path(0, logDir))
 	require.NoError(s.T, s.start(0))
 	s.write(0)
-	s.more(3)
+	s.awaitWrites(3)
 	s.backUp(backup)
-	s.more(3)
+	s.awaitWrites(3)
 	require.NoError(s.T, s.load.Stop())
 	s.halt()
 	s.mount()
@@ -104,21 +104,21 @@ func testRestore(t *testing.T, logDir string) {
 	require.NoError(s.T, err)
 	ended := time.Now()
 	require.NoError(s.T, s.start(0))
-	require.NoError(s.T, s.have(s.load.LogsAsOfRestore(zxid), 0))
-	s.try(trial{few: 1, always: "^rename troupe ", judge: func(c cut) error {
+	require.NoError(s.T, s.checkTrees(s.load.LogsAfterRestore(zxid), 0))
+	s.simulateLosses(powerLossPlan{defaultCount: 1, always: "^rename troupe ", check: func(c powerLoss) error {
 		err := s.start(0)
-		if err != nil || c.at.Before(ended) && s.have(s.load.RequestLogs(), 0) == nil {
+		if err != nil || c.at.Before(ended) && s.checkTrees(s.load.RequestLogs(), 0) == nil {
 			return err
 		}
-		if err := s.have(s.load.LogsAsOfRestore(zxid), 0); err != nil {
+		if err := s.checkTrees(s.load.LogsAfterRestore(zxid), 0); err != nil {
 			return err
 		}
-		return s.goesBack()
+		return s.checkUndoRestore()
 	}})
 }
 
-// goesBack restores the data that a restore has moved aside, and checks that they have every acknowledged write.
-func (s *site) goesBack() error {
+// checkUndoRestore restores the data that a restore has moved aside, and checks that they have every acknowledged write.
+func (s *site) checkUndoRestore() error {
 	aside, err := filepath.Glob(s.path(0, "data", "troupe.before-*"))
 	if len(aside) != 1 {
 		return errors.Join(err, fmt.Errorf("the directories with replaced data are %q, want exactly one", aside))
@@ -130,7 +130,7 @@ func (s *site) goesBack() error {
 	if err := s.start(0); err != nil {
 		return err
 	}
-	return s.have(s.load.LogsAsOfRestore(math.MaxInt64), 0)
+	return s.checkTrees(s.load.LogsAfterRestore(math.MaxInt64), 0)
 }
 
 // TestExport_SurvivesPowerLoss: once 'troupe export' has returned, the ZooKeeper files that it wrote are durable.

@@ -25,11 +25,11 @@ func TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled(t *testing.T) {
 	slow := (leader + 1) % 3
 	s.write(slow)
 	from, release := s.steps(), s.stallLog(slow)
-	s.more(20)
+	s.awaitWrites(20)
 	stalled := s.steps()
 	release()
-	s.more(2)
-	s.try(trial{from: from, few: 1, after: []int{stalled}, judge: s.recoversWith(slow)})
+	s.awaitWrites(2)
+	s.simulateLosses(powerLossPlan{from: from, defaultCount: 1, after: []int{stalled}, check: s.recoversWith(slow)})
 }
 
 // TestSlowDisk_LeaderWithStalledWALServesAndStepsDown: a leader whose WAL completes no sync answers its clients, and
@@ -43,7 +43,7 @@ func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	_, err = conn.Create(wait.WithTimeout(s.T, waitTimeout), "/ahead", nil, wire.OpenACL, wire.ModePersistent)
 	require.NoError(s.T, err)
 	s.write((slow+1)%3, (slow+2)%3)
-	s.more(20)
+	s.awaitWrites(20)
 	require.NoError(s.T, s.load.Stop())
 	leading := s.steps()
 	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {
@@ -57,8 +57,8 @@ func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	}
 	release()
 	require.NoError(s.T, s.running[slow].WaitServing(wait.WithTimeout(s.T, waitTimeout)))
-	require.NoError(s.T, s.have(s.load.RequestLogs(), s.all()...))
-	s.try(trial{from: from, after: []int{leading}, judge: s.recoversWith(slow)})
+	require.NoError(s.T, s.checkTrees(s.load.RequestLogs(), s.all()...))
+	s.simulateLosses(powerLossPlan{from: from, after: []int{leading}, check: s.recoversWith(slow)})
 }
 
 // startForSlowDisk starts three servers, and returns their leader.
@@ -80,12 +80,12 @@ func (s *site) stallLog(i int) (release func()) {
 
 // recoversWith returns a check that server i and one other server together have every acknowledged write, while the
 // third stays down.
-func (s *site) recoversWith(i int) func(cut) error {
-	return func(c cut) error {
+func (s *site) recoversWith(i int) func(powerLoss) error {
+	return func(c powerLoss) error {
 		pair := []int{i, (i + 1 + c.steps%2) % 3}
 		if err := s.start(pair...); err != nil {
 			return err
 		}
-		return s.have(s.told(c.at), pair...)
+		return s.checkTrees(s.requestLogsAt(c.at), pair...)
 	}
 }

@@ -21,8 +21,8 @@ func TestFirstStart_SurvivesPowerLoss(t *testing.T) {
 	s.mount()
 	require.NoError(s.T, s.start(0))
 	s.write(0)
-	s.more(5)
-	s.try(trial{few: 2, judge: s.recovers})
+	s.awaitWrites(5)
+	s.simulateLosses(powerLossPlan{defaultCount: 2, check: s.recovers})
 }
 
 // TestCheckpoint_SurvivesPowerLoss: a server writes checkpoints, starts again after a kill and after a stop, and writes
@@ -34,11 +34,11 @@ func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 	from := s.steps()
 	s.write(0)
 	work := func() {
-		s.more(1)
+		s.awaitWrites(1)
 		for range 2 {
-			s.happens(s.steps(), checkpoint)
+			s.awaitDiskOp(s.steps(), checkpoint)
 		}
-		s.more(2)
+		s.awaitWrites(2)
 	}
 	work()
 	s.kill(0)
@@ -46,7 +46,7 @@ func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 	work()
 	require.NoError(s.T, s.running[0].Restart(wait.WithTimeout(s.T, waitTimeout)))
 	work()
-	s.try(trial{from: from, few: 5, judge: s.recovers})
+	s.simulateLosses(powerLossPlan{from: from, defaultCount: 5, check: s.recovers})
 }
 
 // TestSegmentRollover_SurvivesPowerLoss: the WAL outgrows its first LevelDB database and rolls over to a new segment,
@@ -58,12 +58,12 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	require.NoError(s.T, s.start(0))
 	s.writeAs(clients.Options{Servers: []string{s.addr(0)}, Writers: 1, PaddingBytes: 200 << 10})
 	from := s.steps()
-	s.happens(from, `^write \d+ bytes at [1-9]\d* of .*/segment.1/\d+.log`)
-	s.more(15)
+	s.awaitDiskOp(from, `^write \d+ bytes at [1-9]\d* of .*/segment.1/\d+.log`)
+	s.awaitWrites(15)
 	s.kill(0)
 	require.NoError(s.T, s.start(0))
-	s.more(3)
-	s.try(trial{from: from, judge: s.recovers})
+	s.awaitWrites(3)
+	s.simulateLosses(powerLossPlan{from: from, check: s.recovers})
 }
 
 // TestPowerLoss_CheckerFindsMissingSync: a server with forceSync=no acknowledges writes that it has not synced. They
@@ -76,7 +76,7 @@ func TestPowerLoss_CheckerFindsMissingSync(t *testing.T) {
 	s.mount()
 	require.NoError(s.T, s.start(0))
 	s.write(0)
-	s.more(5)
+	s.awaitWrites(5)
 	require.NoError(s.T, s.load.Stop())
 	r := s.unmount()
 	judged := func(loss disk.LossMode) error {

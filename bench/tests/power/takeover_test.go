@@ -24,8 +24,8 @@ import (
 
 var frugal = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 
-// inherit has a standalone Apache ZooKeeper write the first server's data under load, and kills it.
-func (s *site) inherit() {
+// fillWithApache has a standalone Apache ZooKeeper write the first server's data under load, and kills it.
+func (s *site) fillWithApache() {
 	s.Helper()
 	servertest.RequireDependency(s.T, servers.CheckInstalled(servers.Apache))
 	old, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.ServerSpec{Kind: servers.Apache, Dir: s.home(0), JVMHeap: "128m", Args: frugal,
@@ -33,7 +33,7 @@ func (s *site) inherit() {
 	require.NoError(s.T, err)
 	s.running[0] = old
 	s.write(0)
-	s.more(10)
+	s.awaitWrites(10)
 	s.kill(0)
 }
 
@@ -41,11 +41,11 @@ func (s *site) inherit() {
 // and serves that ZooKeeper's clients.
 func TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
-	s.inherit()
+	s.fillWithApache()
 	s.mount()
 	require.NoError(s.T, s.start(0))
-	s.more(2)
-	s.try(trial{few: 2, judge: s.recovers})
+	s.awaitWrites(2)
+	s.simulateLosses(powerLossPlan{defaultCount: 2, check: s.recovers})
 }
 
 // TestTakeover_ImportOnOneOfThreeServersSurvivesPowerLoss: one of three servers starts on Apache ZooKeeper's files, and
@@ -53,11 +53,11 @@ func TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss(t *testing.T) {
 func TestTakeover_ImportOnOneOfThreeServersSurvivesPowerLoss(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3)
-	s.inherit()
+	s.fillWithApache()
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
-	s.more(2)
-	s.try(trial{few: 1, judge: s.recovers})
+	s.awaitWrites(2)
+	s.simulateLosses(powerLossPlan{defaultCount: 1, check: s.recovers})
 }
 
 // old is the single Apache ZooKeeper server that Troupe takes over from. Its files are in the directory "old" of the
@@ -70,7 +70,7 @@ type old struct {
 
 func newOld(s *site) *old {
 	s.Helper()
-	ports, err := servers.FreePorts(3)
+	ports, err := servers.ReserveFreePorts(3)
 	require.NoError(s.T, err)
 	o := &old{s, servertest.ClassPath(s.T), ports}
 	require.NoError(s.T, os.Mkdir(o.file(""), 0o755))
@@ -86,7 +86,7 @@ func (o *old) file(name string) string { return filepath.Join(o.root(), "old", n
 func (o *old) run() *subprocess.Child {
 	o.Helper()
 	cmd := exec.Command("java", append(frugal[:2:2], "-Xmx128m", "-cp", o.classes, "org.apache.zookeeper.server.quorum.QuorumPeerMain", o.file("zoo.cfg"))...)
-	child, err := subprocess.SpawnFrom(o.enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(o.enter, cmd)
 	require.NoError(o.T, err)
 	o.Cleanup(func() { require.NoError(o.T, child.Kill()) })
 	return child
@@ -106,17 +106,17 @@ func TestTakeover_LiveMigrationSurvivesPowerLoss(t *testing.T) {
 	apache := o.run()
 	require.NoError(s.T, s.start(0, 1, 2))
 	s.writeAs(clients.Options{Servers: []string{s.addr(0), s.addr(1)}, Writers: 2, PaddingBytes: 600, ThinkTime: 50 * time.Millisecond})
-	s.more(2)
+	s.awaitWrites(2)
 	from := s.steps()
 	_, err := s.troupe("takeover", s.zooCfg(0), "--reconfigure")
 	require.NoError(s.T, err)
 	ended := time.Now()
-	s.more(2)
+	s.awaitWrites(2)
 	require.NoError(s.T, apache.Kill())
-	s.try(trial{from: from, always: "^rename zoo.cfg.dynamic", spared: []string{"old"}, judge: func(c cut) error {
-		back := o.handedOver
+	s.simulateLosses(powerLossPlan{from: from, always: "^rename zoo.cfg.dynamic", spared: []string{"old"}, check: func(c powerLoss) error {
+		back := o.checkAfterTakeover
 		if c.at.Before(ended) {
-			back = o.interrupted
+			back = o.checkInterruptedTakeover
 		}
 		if err := back(); err != nil {
 			return err
@@ -124,21 +124,21 @@ func TestTakeover_LiveMigrationSurvivesPowerLoss(t *testing.T) {
 		if _, err := s.leader(); err != nil {
 			return err
 		}
-		return s.have(s.told(c.at), 0, 1, 2)
+		return s.checkTrees(s.requestLogsAt(c.at), 0, 1, 2)
 	}})
 }
 
-// handedOver checks a power loss after a successful takeover: it starts only the new servers, since the operator may
+// checkAfterTakeover checks a power loss after a successful takeover: it starts only the new servers, since the operator may
 // have stopped the old one permanently.
-func (o *old) handedOver() error {
+func (o *old) checkAfterTakeover() error {
 	if err := o.start(0, 1, 2); err != nil {
 		return err
 	}
 	return o.result()
 }
 
-// interrupted checks a power loss during the takeover: it starts all servers, and follows the manual's recovery steps.
-func (o *old) interrupted() error {
+// checkInterruptedTakeover checks a power loss during the takeover: it starts all servers, and follows the manual's recovery steps.
+func (o *old) checkInterruptedTakeover() error {
 	unlogged := o.mentions("zoo.cfg.dynamic.next") && !o.mentions("version-2/log.*")
 	apache := o.run()
 	defer func() { require.NoError(o.T, apache.Kill()) }()
@@ -154,7 +154,7 @@ func (o *old) interrupted() error {
 		return err
 	}
 	if !apache.Running() { // Apache ZooKeeper knows that it was removed, and exits without telling anyone
-		return o.trust()
+		return o.restartWithCopiedData()
 	}
 	if unlogged { // Apache ZooKeeper activates the new membership without logging it, and commits nothing more
 		for _, server := range o.running {
@@ -163,7 +163,7 @@ func (o *old) interrupted() error {
 			}
 		}
 		require.NoError(o.T, apache.Kill())
-		return o.trust()
+		return o.restartWithCopiedData()
 	}
 	result := o.result()
 	if result == nil || !strings.Contains(result.Error(), "nothing has changed") {
@@ -190,9 +190,9 @@ func (o *old) mentions(pattern string) bool {
 	})
 }
 
-// trust restarts the Troupe servers with the setting that makes them continue with the data copied from Apache
+// restartWithCopiedData restarts the Troupe servers with the setting that makes them continue with the data copied from Apache
 // ZooKeeper.
-func (o *old) trust() error {
+func (o *old) restartWithCopiedData() error {
 	defer func(was [][]string) { o.config = was }(slices.Clone(o.config))
 	o.kill(0, 1, 2)
 	for i := range o.running {

@@ -40,7 +40,7 @@ func (e *ensemble) inAnyOrder(which ...int) {
 			together = append(together, which[i])
 		}
 		e.Logf("starts %v", together)
-		e.begin(together...)
+		e.startWithoutWaiting(together...)
 		order = order[n:]
 	}
 }
@@ -52,7 +52,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 	trusting := map[int]bool{}
 	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{"trustEmptyServers=" + strconv.FormatBool(trusting[i])} }})
 	e.put(0, mark)
-	e.agree()
+	e.wantEqualTrees()
 	for range rounds(t, 2) {
 		e.stop(e.others()...)
 		full := rand.Intn(3)
@@ -61,7 +61,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 		clear(trusting)
 		e.inAnyOrder(0, 1, 2)
 		e.never("a server serves although most data is lost", time.Second, func() bool { return e.serves(0) || e.serves(1) || e.serves(2) })
-		e.says(full, "too few of the reachable voters have their data")
+		e.awaitLog(full, "too few of the reachable voters have their data")
 		e.kill(empty...)
 		trusting[empty[0]], trusting[empty[1]] = true, true
 		if rand.Intn(2) == 0 {
@@ -75,16 +75,16 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 
 // Empty servers wait initLimit ticks for the others before they bootstrap without them.
 const (
-	hasty   = "initLimit=4"  // for tests in which the wait for a missing server should time out
-	asking  = "initLimit=10" // long enough to query the other servers
-	waiting = "initLimit=80" // for tests in which all servers start
-	tick    = "tickTime=500"
-	beyond  = 6 * time.Second
+	shortInitLimit  = "initLimit=4"  // for tests in which the wait for a missing server should time out
+	mediumInitLimit = "initLimit=10" // long enough to query the other servers
+	waiting         = "initLimit=80" // for tests in which all servers start
+	tick            = "tickTime=500"
+	beyond          = 6 * time.Second
 )
 
-// hurried shortens initLimit, so that the servers soon bootstrap without waiting for a missing one.
-func hurried(spec mesh.Spec) mesh.Spec {
-	spec.Config = append(spec.Config, tick, hasty)
+// withShortInitLimit shortens initLimit, so that the servers soon bootstrap without waiting for a missing one.
+func withShortInitLimit(spec mesh.Spec) mesh.Spec {
+	spec.Config = append(spec.Config, tick, shortInitLimit)
 	return spec
 }
 
@@ -92,12 +92,12 @@ func hurried(spec mesh.Spec) mesh.Spec {
 // first, and have to wait for its data.
 func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	t.Parallel()
-	ports, err := servers.FreePorts(3)
+	ports, err := servers.ReserveFreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var e *ensemble
-	trusting, limit := false, asking
+	trusting, limit := false, mediumInitLimit
 	e = plan(t, mesh.Spec{PerServerConfig: func(i int) []string {
 		lines := []string{tick, limit, "trustEmptyServers=" + strconv.FormatBool(trusting && i > 0)}
 		for j, port := range ports {
@@ -110,19 +110,19 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.put(0, mark)
-	e.begin(1, 2)
+	e.startWithoutWaiting(1, 2)
 	e.never("empty servers serve while the one with the data runs alone", beyond, func() bool { return e.serves(1) || e.serves(2) })
-	e.says(1, "server 1 may have data, but runs standalone")
+	e.awaitLog(1, "server 1 may have data, but runs standalone")
 
 	// The standalone server stays down until the others have bootstrapped without it.
 	require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 	e.kill(1, 2)
-	limit = hasty
+	limit = shortInitLimit
 	e.up(1, 2)
 	e.put(1, "/new")
-	e.begin(0)
+	e.startWithoutWaiting(0)
 	for i := range 3 {
-		e.says(i, clusterIDMismatch)
+		e.awaitLog(i, clusterIDMismatch)
 	}
 
 	// Follow the advice in the warning, but delete the data instead of moving them.
@@ -139,7 +139,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	alone, err = servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
-		e.says(i, "server 1 runs standalone")
+		e.awaitLog(i, "server 1 runs standalone")
 	}
 	require.NoError(e.T, alone.Kill())
 }
@@ -157,26 +157,26 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 		return []string{tick, limit, "trustEmptyServers=" + strconv.FormatBool(trusting && i < 2)}
 	}})
 	e.put(0, mark)
-	e.agree()
+	e.wantEqualTrees()
 	e.stop(0, 1, 2)
 	e.wipe(0, 1)
-	limit = hasty
+	limit = shortInitLimit
 	began := time.Now()
 	e.up(0, 1)
 	if took := time.Since(began); took < 2*time.Second {
 		t.Errorf("the servers waited %v for the third, want at least 2s", took)
 	}
-	e.says(0, "bootstrapped empty while server 3")
+	e.awaitLog(0, "bootstrapped empty while server 3")
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
 	wait.Within(e.T, waitTimeout, "server 1 repeats its warning after a restart", func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
-	e.begin(2)
+	e.startWithoutWaiting(2)
 	for i := range 3 {
-		e.says(i, clusterIDMismatch)
+		e.awaitLog(i, clusterIDMismatch)
 	}
 	e.never("the server with the older data serves", time.Second, func() bool { return e.serves(2) })
-	if tree := e.agree(0, 1); tree["/new"].Data != "/new" {
+	if tree := e.wantEqualTrees(0, 1); tree["/new"].Data != "/new" {
 		t.Errorf("tree = %+v, want it to contain /new", tree)
 	}
 	e.stop(0, 1)
@@ -197,7 +197,7 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 	}{"to five, one wiped": {5, []int{2}, []int{2, 3, 4}}, "to seven": {7, nil, []int{3, 4, 5, 6}}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ports, err := servers.FreePorts(c.size)
+			ports, err := servers.ReserveFreePorts(c.size)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -205,18 +205,18 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 				for i, port := range ports[:n] {
 					lines = append(lines, fmt.Sprintf("server.%d=127.0.0.1:%d:1", i+1, port))
 				}
-				return append(lines, tick, asking)
+				return append(lines, tick, mediumInitLimit)
 			}
 			old := start(t, mesh.Spec{PerServerConfig: func(int) []string { return lines(3) }})
 			old.put(0, mark)
-			old.agree()
+			old.wantEqualTrees()
 			for _, i := range c.wiped {
 				old.stop(i)
 			}
 			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, PerServerConfig: func(int) []string { return lines(c.size) }})
-			e.begin(c.grow...)
+			e.startWithoutWaiting(c.grow...)
 			e.never("a second ensemble serves", beyond, func() bool { return slices.ContainsFunc(c.grow, e.serves) })
-			e.says(c.grow[len(c.grow)-1], "may have data, but runs standalone or with a different membership")
+			e.awaitLog(c.grow[len(c.grow)-1], "may have data, but runs standalone or with a different membership")
 		})
 	}
 }

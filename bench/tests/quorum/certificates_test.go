@@ -15,14 +15,14 @@ import (
 	"time"
 )
 
-// authority is a test CA.
-type authority struct {
+// testCA is a test CA.
+type testCA struct {
 	cert *x509.Certificate
 	der  []byte
 	key  *ecdsa.PrivateKey
 }
 
-func newAuthority(t *testing.T) *authority {
+func newAuthority(t *testing.T) *testCA {
 	t.Helper()
 	key := newKey(t)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "authority"}, IsCA: true,
@@ -35,7 +35,7 @@ func newAuthority(t *testing.T) *authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &authority{cert, der, key}
+	return &testCA{cert, der, key}
 }
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {
@@ -48,7 +48,7 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 }
 
 // issue writes a key and a certificate for 127.0.0.1.
-func (a *authority) issue(t *testing.T, path string) {
+func (a *testCA) issue(t *testing.T, path string) {
 	t.Helper()
 	key := newKey(t)
 	template := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "server"}, NotAfter: time.Now().Add(time.Hour),
@@ -66,7 +66,7 @@ func (a *authority) issue(t *testing.T, path string) {
 }
 
 // trust writes the CA's own certificate to a file.
-func (a *authority) trust(t *testing.T, path string) {
+func (a *testCA) trust(t *testing.T, path string) {
 	t.Helper()
 	writePEM(t, path, &pem.Block{Type: "CERTIFICATE", Bytes: a.der})
 }

@@ -21,8 +21,8 @@ func (e *ensemble) zxid(server int) string {
 	return ""
 }
 
-// agree reads every server's tree, fails unless they are equal, and returns that tree. No client may write meanwhile.
-func (e *ensemble) agree(servers ...int) clients.Tree {
+// wantEqualTrees reads every server's tree, fails unless they are equal, and returns that tree. No client may write meanwhile.
+func (e *ensemble) wantEqualTrees(servers ...int) clients.Tree {
 	e.Helper()
 	if len(servers) == 0 {
 		servers = e.others()

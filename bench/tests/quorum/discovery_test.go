@@ -34,7 +34,7 @@ type managed struct {
 // none.
 func manage(t *testing.T, n int) *managed {
 	t.Helper()
-	ports, err := servers.FreePorts(2 * n)
+	ports, err := servers.ReserveFreePorts(2 * n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func manage(t *testing.T, n int) *managed {
 		m.at = append(m.at, fmt.Sprintf("127.0.0.%d", i+2))
 	}
 	m.ensemble = plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: n}, PerServerConfig: m.config})
-	m.show(m.at...)
+	m.setAddresses(m.at...)
 	return m
 }
 
@@ -69,26 +69,26 @@ func (m *managed) config(i int) []string {
 
 func thoroughOnly(t *testing.T) {
 	t.Helper()
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		t.Skip("takes long: set TROUPE_LONG=1")
 	}
 }
 
-// lists waits until the membership has these addresses, in the order of the members' ids.
-func (m *managed) lists(server int, addresses ...string) {
+// awaitMembership waits until the membership has these addresses, in the order of the members' ids.
+func (m *managed) awaitMembership(server int, addresses ...string) {
 	m.Helper()
 	pattern := "^"
 	for i, address := range addresses {
 		pattern += fmt.Sprintf(`server\.%d=%s:.*\n`, i+1, regexp.QuoteMeta(address))
 	}
 	want := regexp.MustCompile(pattern + "[^s]")
-	wait.Within(m.T, waitTimeout, fmt.Sprintf("the membership is %q", addresses), func() bool { return want.MatchString(m.list(server)) })
+	wait.Within(m.T, waitTimeout, fmt.Sprintf("the membership is %q", addresses), func() bool { return want.MatchString(m.membership(server)) })
 }
 
-// holds fails the test unless all servers have the same tree, with the expected paths present or absent.
-func (m *managed) holds(want map[string]bool, which ...int) {
+// wantPaths fails the test unless all servers have the same tree, with the expected paths present or absent.
+func (m *managed) wantPaths(want map[string]bool, which ...int) {
 	m.Helper()
-	tree := m.agree(which...)
+	tree := m.wantEqualTrees(which...)
 	for path, exists := range want {
 		if _, got := tree[path]; got != exists {
 			m.Fatalf("%s exists = %t, want %t", path, got, exists)
@@ -96,8 +96,8 @@ func (m *managed) holds(want map[string]bool, which ...int) {
 	}
 }
 
-// speaksAsSelfManaged fails the test if a server's messages give advice that applies only to a static configuration.
-func (m *managed) speaksAsSelfManaged() {
+// wantNoStaticAdvice fails the test if a server's messages give advice that applies only to a static configuration.
+func (m *managed) wantNoStaticAdvice() {
 	m.Helper()
 	for i := range m.at {
 		if found := regexp.MustCompile(`.*(myid[^"]|server\.N).*`).FindString(m.log(i)); found != "" {
@@ -114,17 +114,17 @@ func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 	for _, at := range [][]string{{"127.0.0.12", "127.0.0.13", "127.0.0.14"}, {"127.0.0.13", "127.0.0.12", "127.0.0.14"}} {
 		m.stop(0, 1, 2)
 		m.at = at
-		m.show(at...)
+		m.setAddresses(at...)
 		m.up()
-		m.lists(2, at...)
+		m.awaitMembership(2, at...)
 	}
 	m.stop(2) // this server is left out of DNS, so the others must learn its new address from the server itself
 	m.at[2] = "127.0.0.24"
-	m.show(m.at[:2]...)
+	m.setAddresses(m.at[:2]...)
 	m.up()
-	m.lists(0, m.at...)
-	m.holds(map[string]bool{mark: true})
-	m.speaksAsSelfManaged()
+	m.awaitMembership(0, m.at...)
+	m.wantPaths(map[string]bool{mark: true})
+	m.wantNoStaticAdvice()
 }
 
 // TestDiscovery_StoresHostNamesAndRestartsWithoutDNS uses discovery names with different ports, and no
@@ -146,16 +146,16 @@ func TestDiscovery_StoresHostNamesAndRestartsWithoutDNS(t *testing.T) {
 	m.host("127.0.0.1", "zk1.test.", "zk2.test.", "zk3.test.")
 	m.up(0, 1, 2)
 	m.put(0, mark)
-	m.begin(3)
-	m.says(3, "ensemble.servers has no address of this server")
+	m.startWithoutWaiting(3)
+	m.awaitLog(3, "ensemble.servers has no address of this server")
 	m.host("127.0.0.1", "zk4.test.")
 	m.up(3)
-	m.lists(0, names...)
+	m.awaitMembership(0, names...)
 	m.stop(0, 1, 2, 3)
 	m.fail(dns.RcodeServerFailure)
 	m.up()
-	m.holds(map[string]bool{mark: true})
-	m.speaksAsSelfManaged()
+	m.wantPaths(map[string]bool{mark: true})
+	m.wantNoStaticAdvice()
 }
 
 func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
@@ -166,17 +166,17 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 	m.up(0, 1, 2)
 	l := m.load(3, 10)
 	for i := range 3 {
-		l.more(20)
+		l.awaitWrites(20)
 		m.stop(i)
 		m.static[i] = false
 		require.NoError(m.T, os.Remove(filepath.Join(m.Dir(i), "data", "myid")))
 		m.up(i)
 	}
 	m.up(3)
-	m.lists(0, m.at...)
-	l.more(20)
+	m.awaitMembership(0, m.at...)
+	l.awaitWrites(20)
 	l.end()
-	l.account(m.agree())
+	l.checkAckedWrites(m.wantEqualTrees())
 }
 
 // TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades an ensemble under load without finalizing the cluster
@@ -190,7 +190,7 @@ func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 		for i := range 3 {
 			m.stop(i)
 			require.NoError(m.T, m.startWith(i, program))
-			l.more(30)
+			l.awaitWrites(30)
 		}
 	}
 	require.NoError(m.T, inParallel(3, func(i int) error { return m.startWith(i, released) }))
@@ -205,17 +205,17 @@ func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	roll(l, released)
 	roll(l, binary(t))
 	l.end()
-	l.account(m.agree())
-	m.lists(0, m.at...)
+	l.checkAckedWrites(m.wantEqualTrees())
+	m.awaitMembership(0, m.at...)
 	m.stop(0, 1, 2)
 	m.restore(backup, 0, 1, 2)
 	m.up()
-	m.holds(map[string]bool{mark: true, "/later": false})
+	m.wantPaths(map[string]bool{mark: true, "/later": false})
 }
 
 // startWith starts a server with the given binary, and waits until it serves.
 func (m *managed) startWith(i int, program string) (err error) {
-	spec := m.SpecOf(i)
+	spec := m.ServerSpec(i)
 	spec.Binary = program
 	ctx, cancel := context.WithTimeout(m.ctx, waitTimeout)
 	defer cancel()

@@ -18,7 +18,7 @@ const mark = "/mark"
 // wantMarkKept fails the test unless the given servers (all by default) have equal trees with the znode at mark.
 func (e *ensemble) wantMarkKept(servers ...int) {
 	e.Helper()
-	if tree := e.agree(servers...); tree[mark].Data != mark {
+	if tree := e.wantEqualTrees(servers...); tree[mark].Data != mark {
 		e.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
@@ -36,15 +36,15 @@ func TestWipe_OneServerRejoins(t *testing.T) {
 	e := start(t, mesh.Spec{})
 	l := e.load(3, 10)
 	for range 2 {
-		l.more(100)
+		l.awaitWrites(100)
 		victim := e.leader()
 		e.kill(victim)
 		e.wipe(victim)
 		e.up(victim)
-		l.more(100)
+		l.awaitWrites(100)
 	}
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // TestWipe_WipedServerFormsNoQuorumWithStaleOne: with one server wiped and one with data down, the third must not form a quorum with the wiped one,
@@ -57,10 +57,10 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	e.put(0, mark)
 	e.kill(0, 1)
 	e.wipe(1)
-	e.begin(1, 2)
+	e.startWithoutWaiting(1, 2)
 	refuse := func() bool { return e.serves(1) || e.serves(2) }
 	e.never("a wiped server and one that was away serve", 2*time.Second, refuse)
-	e.says(2, "too few of the reachable voters have their data")
+	e.awaitLog(2, "too few of the reachable voters have their data")
 	e.up(0)
 	e.up()
 	e.wantMarkKept()
@@ -73,16 +73,16 @@ func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	e.put(0, "/first")
-	e.agree() // wait for replication: a server that stops with an empty log would count as having lost its data
+	e.wantEqualTrees() // wait for replication: a server that stops with an empty log would count as having lost its data
 	e.kill(3, 4)
 	e.put(0, mark)
 	e.kill(0, 1, 2)
 	e.wipe(0, 1)
-	e.begin(0, 1, 3, 4)
+	e.startWithoutWaiting(0, 1, 3, 4)
 	e.never("servers serve that may have forgotten what was acknowledged", 2*time.Second, func() bool {
 		return e.serves(0) || e.serves(1) || e.serves(3) || e.serves(4)
 	})
-	e.says(3, "too few of the reachable voters have their data")
+	e.awaitLog(3, "too few of the reachable voters have their data")
 	e.up()
 	e.wantMarkKept()
 }
@@ -93,22 +93,22 @@ func TestWipe_TwoWipedOfFiveServersRejoinWhileOthersServe(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	l := e.load(5, 10)
-	l.more(100)
+	l.awaitWrites(100)
 	victims := []int{e.leader(), e.others(e.leader())[0]}
 	e.kill(victims...)
 	e.wipe(victims...)
-	l.more(100)
+	l.awaitWrites(100)
 	e.up(victims...)
-	l.more(100)
+	l.awaitWrites(100)
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // TestFirstStart_MajorityBootstraps: two empty servers bootstrap the ensemble, and the third joins later.
 func TestFirstStart_MajorityBootstraps(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := plan(t, hurried(mesh.Spec{}))
+	e := plan(t, withShortInitLimit(mesh.Spec{}))
 	e.up(0, 1)
 	e.put(0, mark)
 	e.up(2)
@@ -119,8 +119,8 @@ func TestFirstStart_MajorityBootstraps(t *testing.T) {
 func TestBootstrap_MinorityIsUnavailable(t *testing.T) {
 	t.Parallel()
 	e := plan(t, mesh.Spec{})
-	e.begin(0)
-	e.says(0, "too few voters can be reached")
+	e.startWithoutWaiting(0)
+	e.awaitLog(0, "too few voters can be reached")
 	if e.serves(0) {
 		t.Error("a single server of three serves, want it unavailable")
 	}
@@ -132,16 +132,16 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 	t.Parallel()
 	e, other := start(t, mesh.Spec{}), start(t, mesh.Spec{})
 	e.put(0, mark)
-	e.agree()
+	e.wantEqualTrees()
 	other.put(2, "/foreign") // an ensemble's cluster id is enforced only once it has logged a write
 	e.stop(e.others()...)
 	other.stop(other.others()...)
-	e.exchange(2, other.Dir(2))
-	e.begin(2)
+	e.replaceData(2, other.Dir(2))
+	e.startWithoutWaiting(2)
 	e.up(0, 1)
 	e.never("the server with foreign data serves", time.Second, func() bool { return e.serves(2) })
-	e.says(2, "ensemble")
-	e.says(0, "cluster id mismatch")
+	e.awaitLog(2, "ensemble")
+	e.awaitLog(0, "cluster id mismatch")
 	e.wantMarkKept(0, 1)
 }
 
@@ -157,10 +157,10 @@ func TestLaggingFollower_GetsSnapshot(t *testing.T) {
 	began := time.Now()
 	e.up(victim)
 	took := time.Since(began)
-	e.says(victim, "the leader's snapshot is on disk")
+	e.awaitLog(victim, "the leader's snapshot is on disk")
 	t.Logf("it was back after %v and %d transfers, while others wrote: %d writes of 100 KiB by now", took.Round(time.Millisecond),
 		strings.Count(e.log(victim), "the leader's snapshot is on disk"), l.AckedWrites())
-	l.more(100)
+	l.awaitWrites(100)
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }

@@ -31,23 +31,23 @@ func (e *ensemble) puts(server int, path string, n int) {
 	require.NoError(e.T, conn.Close(wait.WithTimeout(e.T, waitTimeout)))
 }
 
-// aside returns the directories to which a server has moved replaced data.
-func (e *ensemble) aside(server int) []string {
+// movedDataDirs returns the directories to which a server has moved replaced data.
+func (e *ensemble) movedDataDirs(server int) []string {
 	e.Helper()
 	all, err := filepath.Glob(filepath.Join(e.data(server), "troupe.before-*"))
 	require.NoError(e.T, err)
 	return all
 }
 
-// hasKept checks that a server has moved its data aside once and logged where, and that these data have the given
+// wantDataMovedAside checks that a server has moved its data aside once and logged where, and that these data have the given
 // number of changes below a path.
-func (e *ensemble) hasKept(server int, path string, changes int) {
+func (e *ensemble) wantDataMovedAside(server int, path string, changes int) {
 	e.Helper()
-	aside := e.aside(server)
+	aside := e.movedDataDirs(server)
 	if len(aside) != 1 {
 		e.Fatalf("server %d has moved data to %q, want exactly one directory", server+1, aside)
 	}
-	e.says(server, aside[0])
+	e.awaitLog(server, aside[0])
 	out, err := exec.Command(binary(e.T), "log", path, "--below", "--data", aside[0], "--json").Output()
 	var kept struct{ Changes []any }
 	if err := json.Unmarshal(out, &kept); err != nil || len(kept.Changes) != changes {
@@ -70,12 +70,12 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 		require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 	}
 	e.up(0, 2)
-	e.begin(1)
-	e.says(1, `(?s)snapshot is on disk.*state recovered`)
-	if tree := e.agree(); len(tree) < 50 {
+	e.startWithoutWaiting(1)
+	e.awaitLog(1, `(?s)snapshot is on disk.*state recovered`)
+	if tree := e.wantEqualTrees(); len(tree) < 50 {
 		t.Errorf("the ensemble has %+v, want at least 50 znodes", tree)
 	}
-	e.hasKept(1, "/second", 3)
+	e.wantDataMovedAside(1, "/second", 3)
 }
 
 // TestDivergedServer_KeepsCopyOfItsData: server 3 comes back with an old disk snapshot, and forms a quorum with server 2, which was down.
@@ -90,7 +90,7 @@ func TestDivergedServer_KeepsCopyOfItsData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := start(t, mesh.Spec{})
 			e.put(0, mark)
-			e.agree() // wait for replication, or a server might have no data at all
+			e.wantEqualTrees() // wait for replication, or a server might have no data at all
 			e.stop(e.others()...)
 			yesterday := filepath.Join(t.TempDir(), "data")
 			require.NoError(e.T, os.CopyFS(yesterday, os.DirFS(e.data(2))))
@@ -101,11 +101,11 @@ func TestDivergedServer_KeepsCopyOfItsData(t *testing.T) {
 			require.NoError(e.T, os.Rename(yesterday, e.data(2)))
 			e.up(1, 2)
 			returns(e)
-			e.says(0, `"level":"warn".*which the ensemble lacks`)
-			if tree := e.agree(); tree["/later/4"].Data == "" && tree["/later"].Data == "" || tree["/today"].Data != "" {
+			e.awaitLog(0, `"level":"warn".*which the ensemble lacks`)
+			if tree := e.wantEqualTrees(); tree["/later/4"].Data == "" && tree["/later"].Data == "" || tree["/today"].Data != "" {
 				t.Errorf("the ensemble has %+v, want /later but not /today", tree)
 			}
-			e.hasKept(0, "/today", 51)
+			e.wantDataMovedAside(0, "/today", 51)
 		})
 	}
 }

@@ -71,8 +71,8 @@ func (n *names) answer(w dns.ResponseWriter, q *dns.Msg) {
 	_ = w.WriteMsg(m) // the DNS client may be gone
 }
 
-// show sets the addresses that the shared name resolves to.
-func (n *names) show(servers ...string) {
+// setAddresses sets the addresses that the shared name resolves to.
+func (n *names) setAddresses(servers ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.shown, n.code = servers, 0
@@ -106,7 +106,7 @@ type selfManaged struct {
 // planSelfManaged plans n servers with the given ensemble.size, and starts none.
 func planSelfManaged(t *testing.T, n, size int) *selfManaged {
 	t.Helper()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,12 +124,12 @@ func planSelfManaged(t *testing.T, n, size int) *selfManaged {
 		return append(lines, g.more...)
 	}})
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
-	g.show(g.at[:size]...)
+	g.setAddresses(g.at[:size]...)
 	return g
 }
 
-// list returns /zookeeper/config as a server has it.
-func (e *ensemble) list(server int) string {
+// membership returns /zookeeper/config as a server has it.
+func (e *ensemble) membership(server int) string {
 	e.Helper()
 	var data []byte
 	e.use(server, func(conn *client.Conn) (err error) {

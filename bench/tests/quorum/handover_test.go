@@ -66,7 +66,7 @@ func (e *ensemble) stopLeader(leader int) (remaining []int) {
 
 // demoteLeader makes the leader an observer and all other servers voters, and waits for the next leader.
 func (e *ensemble) demoteLeader(leader int) (remaining []int) {
-	members, _, _ := strings.Cut(strings.ReplaceAll(e.list(leader), ":observer", ":participant"), "\nversion=")
+	members, _, _ := strings.Cut(strings.ReplaceAll(e.membership(leader), ":observer", ":participant"), "\nversion=")
 	members = regexp.MustCompile(fmt.Sprintf(`(server\.%d=.*):participant`, leader+1)).ReplaceAllString(members, "$1:observer")
 	wait.Within(e.T, waitTimeout, "the reconfig is accepted", func() (accepted bool) {
 		e.use(leader, func(conn *client.Conn) error {

@@ -215,8 +215,8 @@ func (e *ensemble) log(i int) string {
 	return string(b)
 }
 
-// says waits until a server's log matches a regular expression.
-func (e *ensemble) says(i int, pattern string) {
+// awaitLog waits until a server's log matches a regular expression.
+func (e *ensemble) awaitLog(i int, pattern string) {
 	e.Helper()
 	want := regexp.MustCompile(pattern)
 	wait.Within(e.T, waitTimeout, fmt.Sprintf("server.%d says %q", i+1, pattern), func() bool { return want.MatchString(e.log(i)) })
@@ -253,8 +253,8 @@ func lost(err error) bool {
 	return errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) && !errors.Is(err, client.ErrSessionExpired)
 }
 
-// persist retries an operation while it fails with a connection loss.
-func (e *ensemble) persist(do func() error) {
+// retryOnConnectionLoss retries an operation while it fails with a connection loss.
+func (e *ensemble) retryOnConnectionLoss(do func() error) {
 	e.Helper()
 	wait.Within(e.T, waitTimeout, "the operation completes without a connection loss", func() bool {
 		err := do()
@@ -268,7 +268,7 @@ func (e *ensemble) persist(do func() error) {
 // use runs a function in a new session at one server, and retries in another session after a connection loss.
 func (e *ensemble) use(server int, do func(*client.Conn) error) {
 	e.Helper()
-	e.persist(func() error {
+	e.retryOnConnectionLoss(func() error {
 		conn := e.session(server, waitTimeout)
 		if err := do(conn); err != nil {
 			return err
@@ -338,7 +338,7 @@ func (e *ensemble) quoteLogs() {
 	var all []string
 	for i := range e.Servers {
 		for line := range strings.Lines(e.log(i)) {
-			all = append(all, brief(i, line))
+			all = append(all, condenseLogLine(i, line))
 		}
 	}
 	slices.Sort(all)
@@ -349,8 +349,8 @@ func (e *ensemble) quoteLogs() {
 	e.Logf("the servers' last words:\n%s", strings.Join(all[max(0, len(all)-most):], "\n"))
 }
 
-// brief condenses a line of a server's log. Lines that are not JSON sort last.
-func brief(server int, line string) string {
+// condenseLogLine condenses a line of a server's log. Lines that are not JSON sort last.
+func condenseLogLine(server int, line string) string {
 	var fields map[string]any
 	if err := json.Unmarshal([]byte(line), &fields); err != nil {
 		return fmt.Sprintf("~ %d %s", server+1, strings.TrimSpace(line))
@@ -367,7 +367,7 @@ func brief(server int, line string) string {
 // unused returns the address of a server.N line at which nobody listens.
 func unused(t *testing.T) string {
 	t.Helper()
-	ports, err := servers.FreePorts(2)
+	ports, err := servers.ReserveFreePorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -386,14 +386,14 @@ func inParallel(n int, do func(i int) error) error {
 	return errors.Join(errs...)
 }
 
-// begin starts servers without waiting for them to serve.
-func (e *ensemble) begin(which ...int) {
+// startWithoutWaiting starts servers without waiting for them to serve.
+func (e *ensemble) startWithoutWaiting(which ...int) {
 	e.Helper()
 	require.NoError(e.T, e.StartWithoutWaitingForQuorum(wait.WithTimeout(e.T, waitTimeout), which...))
 }
 
-// exchange replaces a server's data with the data in another server's directory.
-func (e *ensemble) exchange(server int, dir string) {
+// replaceData replaces a server's data with the data in another server's directory.
+func (e *ensemble) replaceData(server int, dir string) {
 	e.Helper()
 	own := filepath.Join(e.Dir(server), "data")
 	require.NoError(e.T, errors.Join(os.RemoveAll(own), os.Rename(filepath.Join(dir, "data"), own)))

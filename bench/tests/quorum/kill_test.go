@@ -15,7 +15,7 @@ import (
 // tolerates.
 func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 	for _, size := range []int{3, 5} {
-		if size > 3 && !servertest.LongEnabled() {
+		if size > 3 && !servertest.LongTestsEnabled() {
 			break
 		}
 		t.Run(fmt.Sprint(size, " servers"), func(t *testing.T) {
@@ -24,15 +24,15 @@ func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 			l := e.load(2*size, 10)
 			const rounds = 2 // one round kills the leader, the other only followers
 			for begun, round := time.Now(), 0; round < rounds || time.Since(begun) < minutes(t); round++ {
-				l.more(200)
+				l.awaitWrites(200)
 				victims := e.victims(round, (size-1)/2)
 				e.kill(victims...)
-				l.more(200)
+				l.awaitWrites(200)
 				e.up(victims...)
 			}
-			l.more(200)
+			l.awaitWrites(200)
 			l.end()
-			l.account(e.agree())
+			l.checkAckedWrites(e.wantEqualTrees())
 		})
 	}
 }
@@ -55,14 +55,14 @@ func TestKill_KillingAllServersLosesNoWrite(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	l := e.load(6, 10)
-	l.more(500)
+	l.awaitWrites(500)
 	for range 2 {
 		e.kill(e.others()...)
 		e.up()
-		l.more(200)
+		l.awaitWrites(200)
 	}
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // TestRollingRestart_LosesNoWrite restarts one server at a time with SIGTERM, the leader last.
@@ -71,14 +71,14 @@ func TestRollingRestart_LosesNoWrite(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	l := e.load(6, 10)
-	l.more(200)
+	l.awaitWrites(200)
 	leader := e.leader()
 	for _, i := range append(e.others(leader), leader) {
 		e.stop(i)
-		l.more(100)
+		l.awaitWrites(100)
 		e.up(i)
-		l.more(100)
+		l.awaitWrites(100)
 	}
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }

@@ -9,19 +9,19 @@ import (
 	"troupe/wire"
 )
 
-// survivesItsLeaders kills two leaders under load. Every acknowledged write has to be there in the end.
-func (e *ensemble) survivesItsLeaders() {
+// killLeadersUnderLoad kills two leaders under load. Every acknowledged write has to be there in the end.
+func (e *ensemble) killLeadersUnderLoad() {
 	e.Helper()
 	l := e.load(4, 10)
 	for range 2 {
 		victim := e.leader()
-		l.more(50)
+		l.awaitWrites(50)
 		e.kill(victim)
-		l.more(50)
+		l.awaitWrites(50)
 		e.up(victim)
 	}
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // TestServerIDs_AnyValuesWork: any server ids work, including 0 and ids with the same low byte.
@@ -29,7 +29,7 @@ func TestServerIDs_AnyValuesWork(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 2}, ServerIDs: []int64{0, 256, 1001, -256, 3232235776}})
-	e.survivesItsLeaders()
+	e.killLeadersUnderLoad()
 	sessions := map[wire.SessionID]bool{0: true}
 	for range 5 {
 		for i := range e.Servers {
@@ -48,8 +48,8 @@ func TestSidecar_PeersConnectThroughProxy(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}, Partitionable: true, ProxySourceAddr: "127.0.0.6"})
-	e.survivesItsLeaders()
+	e.killLeadersUnderLoad()
 	for i := range e.Servers {
-		e.says(i, `link up.*127\.0\.0\.6:|127\.0\.0\.6:.*link up`)
+		e.awaitLog(i, `link up.*127\.0\.0\.6:|127\.0\.0\.6:.*link up`)
 	}
 }

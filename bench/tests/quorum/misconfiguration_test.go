@@ -51,11 +51,11 @@ func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
 	follower := e.others(e.leader())[0]
 	lines := e.quorumLines(follower)
 	double := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return lines }})
-	double.exchangeID(0, follower)
+	double.writeMyID(0, follower)
 	wait.Within(e.T, waitTimeout, "the follower logs its first election", func() bool { return e.elections(follower) > 0 })
 	was := e.elections(follower)
-	double.begin(0)
-	e.says(e.leader(), "is in use by another live server")
+	double.startWithoutWaiting(0)
+	e.awaitLog(e.leader(), "is in use by another live server")
 	e.never("the second server serves", time.Second, func() bool { return double.serves(0) })
 	e.writable(follower)
 	if n := e.elections(follower); n != was {
@@ -84,8 +84,8 @@ func (e *ensemble) quorumLines(but int) (lines []string) {
 	return lines
 }
 
-// exchangeID writes another id into a server's myid.
-func (e *ensemble) exchangeID(server, id int) {
+// writeMyID writes another id into a server's myid.
+func (e *ensemble) writeMyID(server, id int) {
 	e.Helper()
 	require.NoError(e.T, os.WriteFile(filepath.Join(e.Dir(server), "data", "myid"), fmt.Appendln(nil, id+1), 0o644))
 }
@@ -102,8 +102,8 @@ func TestMembership_ServerListingOneExtraVoterWarnsAndServes(t *testing.T) {
 		}
 		return nil
 	}})
-	e.says(2, "membership differs from this server's")
-	e.says(0, "membership differs from this server's")
+	e.awaitLog(2, "membership differs from this server's")
+	e.awaitLog(0, "membership differs from this server's")
 	e.put(2, mark)
 	e.wantMarkKept()
 }
@@ -113,16 +113,16 @@ func TestMembership_ServerListingOneExtraVoterWarnsAndServes(t *testing.T) {
 func TestMembership_ServerListingTwoExtraVotersIsRejected(t *testing.T) {
 	t.Parallel()
 	more := []string{"server.4=" + unused(t), "server.5=" + unused(t)}
-	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
+	e := plan(t, withShortInitLimit(mesh.Spec{PerServerConfig: func(server int) []string {
 		if server == 2 {
 			return more
 		}
 		return nil
 	}}))
-	e.begin(2)
+	e.startWithoutWaiting(2)
 	e.up(0, 1)
-	e.says(0, `incompatible memberships: voters \[?1.2.3\]? and \[?1.2.3.4.5\]?`)
-	e.says(2, `incompatible memberships`)
+	e.awaitLog(0, `incompatible memberships: voters \[?1.2.3\]? and \[?1.2.3.4.5\]?`)
+	e.awaitLog(2, `incompatible memberships`)
 	e.never("the odd one serves", time.Second, func() bool { return e.serves(2) })
 	e.writable(0)
 	if !e.Servers[2].Running() {
@@ -130,13 +130,13 @@ func TestMembership_ServerListingTwoExtraVotersIsRejected(t *testing.T) {
 	}
 }
 
-// keepsOut checks that the third server is rejected, and that it joins once the callback has fixed its configuration.
-func (e *ensemble) keepsOut(third int, who string, mend func()) {
+// wantRejectedUntilFixed checks that the third server is rejected, and that it joins once the callback has fixed its configuration.
+func (e *ensemble) wantRejectedUntilFixed(third int, who string, mend func()) {
 	e.Helper()
-	e.begin(third)
+	e.startWithoutWaiting(third)
 	e.up(0, 1)
 	e.writable(0)
-	e.says(0, `address of server [^)]*3`)
+	e.awaitLog(0, `address of server [^)]*3`)
 	e.never(who+" serves", time.Second, func() bool { return e.serves(third) })
 	e.stop(third)
 	mend()
@@ -149,14 +149,14 @@ func TestSecret_MismatchIsRejected(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	wrong := true
-	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
+	e := plan(t, withShortInitLimit(mesh.Spec{PerServerConfig: func(server int) []string {
 		if wrong && server == 2 {
 			return []string{"quorumSecret=not the one of the others"}
 		}
 		return []string{"quorumSecret=the one that they share"}
 	}}))
-	e.keepsOut(2, "the one with a wrong secret", func() { wrong = false })
-	e.agree()
+	e.wantRejectedUntilFixed(2, "the one with a wrong secret", func() { wrong = false })
+	e.wantEqualTrees()
 	for i := range e.Servers {
 		if strings.Contains(e.log(i), "not encrypted") {
 			t.Errorf("server.%d warns that its links are not encrypted, want no such warning", i+1)
@@ -168,15 +168,15 @@ func TestSecret_MismatchIsRejected(t *testing.T) {
 func TestSecret_MissingSecretIsRejected(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
+	e := plan(t, withShortInitLimit(mesh.Spec{PerServerConfig: func(server int) []string {
 		if server == 2 {
 			return nil
 		}
 		return []string{"quorumSecret=the one that they share"}
 	}}))
-	e.begin(2)
+	e.startWithoutWaiting(2)
 	e.up(0, 1)
-	e.says(0, `address of server [^)]*3`)
+	e.awaitLog(0, `address of server [^)]*3`)
 	e.never("the one without a secret serves", time.Second, func() bool { return e.serves(2) })
 	e.writable(1)
 }
@@ -188,7 +188,7 @@ func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	foreign := true
-	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
+	e := plan(t, withShortInitLimit(mesh.Spec{PerServerConfig: func(server int) []string {
 		signer := ours
 		if foreign && server == 2 {
 			signer = theirs
@@ -198,8 +198,8 @@ func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 		signer.trust(t, trust)
 		return []string{"sslQuorum=true", "ssl.quorum.keyStore.location=" + key, "ssl.quorum.trustStore.location=" + trust}
 	}}))
-	e.keepsOut(2, "the one with a foreign certificate", func() { foreign = false })
-	e.agree()
+	e.wantRejectedUntilFixed(2, "the one with a foreign certificate", func() { foreign = false })
+	e.wantEqualTrees()
 }
 
 // TestTLS_AcceptsKeytoolSelfSignedCertificates: self-signed, expired certificates without subject alternative names
@@ -221,7 +221,7 @@ func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
 		return []string{"sslQuorum=true", "ssl.quorum.keyStore.location=" + filepath.Join(dir, fmt.Sprintf("key%d.pem", server)),
 			"ssl.quorum.trustStore.location=" + filepath.Join(dir, "trust.pem")}
 	}})
-	e.agree()
+	e.wantEqualTrees()
 }
 
 // TestObserver_ServesButDoesNotVote: an observer replicates and serves, but does not count towards the quorum.
@@ -233,15 +233,15 @@ func TestObserver_ServesButDoesNotVote(t *testing.T) {
 		t.Errorf("mode = %s, want observer", mode)
 	}
 	l := e.load(4, 10)
-	l.more(200)
+	l.awaitWrites(200)
 	for _, victim := range []int{e.leader(), observer} {
 		e.kill(victim)
-		l.more(100)
+		l.awaitWrites(100)
 		e.up(victim)
 	}
-	l.more(100)
+	l.awaitWrites(100)
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 
 	leader := e.leader()
 	down := e.others(leader, observer)

@@ -21,19 +21,19 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{EnsembleSpec: servers.EnsembleSpec{
 		Config: []string{"multiAddress.enabled=true", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}},
-		Partitionable: true, SecondHost: "127.0.0.2"}))
+		Partitionable: true, SecondAddressHost: "127.0.0.2"}))
 	l := e.load(2, 10)
-	l.more(20)
+	l.awaitWrites(20)
 	for i := range e.Servers {
 		e.Isolate(i)
 	}
-	l.more(50)
+	l.awaitWrites(50)
 	victim := e.leader()
 	e.kill(victim)
-	l.more(50)
+	l.awaitWrites(50)
 	e.up(victim)
 
-	servers, _, _ := strings.Cut(e.list(e.leader()), "\nversion=")
+	servers, _, _ := strings.Cut(e.membership(e.leader()), "\nversion=")
 	line := regexp.MustCompile(fmt.Sprintf(`(server\.%d)=[^|]*(\|.*):participant`, victim+1))
 	want := line.ReplaceAllString(servers, "$1="+unused(t)+"$2:observer") // an unused address becomes the new first address
 	var list []byte
@@ -45,9 +45,9 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 		t.Errorf("the list is\n%s\nnot\n%s", list, want)
 	}
 	e.kill(victim)
-	l.more(20)
+	l.awaitWrites(20)
 	e.up(victim)
 	wait.Within(e.T, waitTimeout, "the server is an observer", func() bool { return e.mode(victim) == "observer" })
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }

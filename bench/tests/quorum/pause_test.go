@@ -24,21 +24,21 @@ func TestPause_LeaderIsReplacedAndRejoins(t *testing.T) {
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
 	l := e.load(6, 10)
 	rounds := 1
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		rounds = 2
 	}
 	for begun, round := time.Now(), 0; round < rounds || time.Since(begun) < minutes(t); round++ {
-		l.more(200)
+		l.awaitWrites(200)
 		leader := e.leader()
 		elections := e.elections(leader)
 		e.signal(syscall.SIGSTOP, leader)
-		l.more(200)
+		l.awaitWrites(200)
 		e.signal(syscall.SIGCONT, leader)
 		e.rejoins(leader, elections)
 	}
-	l.more(200)
+	l.awaitWrites(200)
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // flood overwrites a few znodes through the leader as fast as possible, so that the tree does not grow.
@@ -121,35 +121,35 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	cuts := []func(leader int){
 		func(leader int) { // the leader can send, but not receive
 			for _, i := range e.others(leader) {
-				e.Cut(i, leader)
+				e.BlockTraffic(i, leader)
 			}
 		},
 		e.Isolate,
 		func(leader int) { // the leader can receive, but not send
 			for _, i := range e.others(leader) {
-				e.Cut(leader, i)
+				e.BlockTraffic(leader, i)
 			}
 		},
 	}
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		cuts = cuts[:1]
 	}
 	for _, cut := range cuts {
-		l.more(200)
+		l.awaitWrites(200)
 		leader := e.leader()
 		elections := e.elections(leader)
 		cut(leader)
 		wait.Within(e.T, waitTimeout, "another server is the only leader", func() bool {
-			leading := e.ResponsiveInMode(e.ctx, "leader")
+			leading := e.ResponsiveServersInMode(e.ctx, "leader")
 			return len(leading) == 1 && leading[0] != leader
 		})
-		l.more(200)
+		l.awaitWrites(200)
 		e.Heal()
 		e.rejoins(leader, elections)
 	}
-	l.more(200)
+	l.awaitWrites(200)
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }
 
 // TestPartition_OneBrokenLinkIsTolerated: the ensemble serves although two of its three servers cannot reach each
@@ -159,17 +159,17 @@ func TestPartition_OneBrokenLinkIsTolerated(t *testing.T) {
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	l := e.load(3, 10)
-	l.more(100)
+	l.awaitWrites(100)
 	leader := e.leader()
 	other := e.others(leader)[0]
-	e.Cut(leader, other)
-	e.Cut(other, leader)
-	l.more(500)
+	e.BlockTraffic(leader, other)
+	e.BlockTraffic(other, leader)
+	l.awaitWrites(500)
 	e.Heal()
 	e.up()
 	wait.Within(e.T, waitTimeout, "all serve with one leader", func() bool {
-		return len(e.ResponsiveInMode(e.ctx, "leader")) == 1 && len(e.ResponsiveInMode(e.ctx, "follower")) == 2
+		return len(e.ResponsiveServersInMode(e.ctx, "leader")) == 1 && len(e.ResponsiveServersInMode(e.ctx, "follower")) == 2
 	})
 	l.end()
-	l.account(e.agree())
+	l.checkAckedWrites(e.wantEqualTrees())
 }

@@ -37,8 +37,8 @@ func (m *managed) restore(from string, which ...int) (undo []string) {
 	return undo
 }
 
-// reports waits until 'troupe status' matches a pattern, whether or not the server serves.
-func (m *managed) reports(server int, pattern string) {
+// awaitStatus waits until 'troupe status' matches a pattern, whether or not the server serves.
+func (m *managed) awaitStatus(server int, pattern string) {
 	m.Helper()
 	want := regexp.MustCompile(pattern)
 	wait.Within(m.T, waitTimeout, "status matches "+pattern, func() bool {
@@ -60,7 +60,7 @@ func withBackup(t *testing.T) (m *managed, backup string) {
 	m.put(0, mark)
 	backup = m.backup()
 	m.put(0, "/later")
-	m.holds(live)
+	m.wantPaths(live)
 	return m, backup
 }
 
@@ -70,15 +70,15 @@ func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
 	m.stop(0, 1, 2)
 	undo := m.restore(backup, 0, 1, 2)
 	m.up()
-	m.holds(backedUp)
-	m.lists(0, m.at...)
+	m.wantPaths(backedUp)
+	m.awaitMembership(0, m.at...)
 	m.stop(0, 1, 2)
 	for i, from := range undo {
 		m.restore(from, i)
 	}
 	m.up()
-	m.holds(live)
-	m.speaksAsSelfManaged()
+	m.wantPaths(live)
+	m.wantNoStaticAdvice()
 }
 
 func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
@@ -86,16 +86,16 @@ func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
 	m, backup := withBackup(t)
 	m.stop(0)
 	undo := m.restore(backup, 0)
-	m.begin(0)
-	m.reports(1, `server 1 was restored from a backup of 20.*server 2 has live data.* serving with a quorum`)
+	m.startWithoutWaiting(0)
+	m.awaitStatus(1, `server 1 was restored from a backup of 20.*server 2 has live data.* serving with a quorum`)
 	if m.serves(0) {
 		t.Error("the restored server serves, want it refused")
 	}
 	m.stop(0)
 	m.restore(undo[0], 0)
 	m.up()
-	m.holds(live)
-	m.lists(0, m.at...)
+	m.wantPaths(live)
+	m.awaitMembership(0, m.at...)
 }
 
 func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
@@ -107,7 +107,7 @@ func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
 		m.empty(c.emptied...)
 		m.restore(backup, c.restored...)
 		m.up()
-		m.holds(backedUp)
+		m.wantPaths(backedUp)
 		m.put(2, "/later")
 	}
 }
@@ -118,21 +118,21 @@ func TestRestore_RestoredCloneNeverContactsOriginalEnsemble(t *testing.T) {
 	production, _ := withBackup(t)
 	production.stop(2)
 	production.at[2] = "127.0.0.5" // a membership change stores the membership in the tree, and so in the backup
-	production.show(production.at...)
+	production.setAddresses(production.at...)
 	production.up(2)
-	production.lists(0, production.at...)
+	production.awaitMembership(0, production.at...)
 	backup, drill := production.backup(), manage(t, 3)
 	drill.at = []string{"127.0.0.32", "127.0.0.33", "127.0.0.34"}
-	drill.show(drill.at...)
-	drill.begin() // start the test copy once, only to write its configuration files
+	drill.setAddresses(drill.at...)
+	drill.startWithoutWaiting() // start the test copy once, only to write its configuration files
 	for round := range 2 {
 		if drill.kill(0, 1, 2); round == 0 {
 			drill.empty(0, 1, 2)
 		}
 		drill.restore(backup, 0, 1, 2)
 		drill.up()
-		drill.holds(live)
-		drill.lists(0, drill.at...)
+		drill.wantPaths(live)
+		drill.awaitMembership(0, drill.at...)
 	}
 	for i := range 3 {
 		for j := range 3 {
@@ -151,14 +151,14 @@ func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) 
 	m.stop(0, 1, 2)
 	m.restore(monday, 0, 1)
 	m.restore(tuesday, 2)
-	m.begin(2)
+	m.startWithoutWaiting(2)
 	m.up(0, 1)
 	for i := range 3 {
-		m.reports(i, "different backups were restored")
+		m.awaitStatus(i, "different backups were restored")
 	}
-	m.holds(backedUp, 0, 1)
+	m.wantPaths(backedUp, 0, 1)
 	m.stop(0, 1)
 	m.restore(tuesday, 0, 1)
 	m.up() // the third server still has the data restored from the other backup
-	m.holds(live)
+	m.wantPaths(live)
 }

@@ -30,12 +30,12 @@ func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 	g.up(0)
 	g.put(0, mark)
 	g.kill(0)
-	g.show(g.at...)
-	g.begin(1, 2)
-	g.says(1, "the bootstrap needs all 1 servers, and 127.0.0.2:")
+	g.setAddresses(g.at...)
+	g.startWithoutWaiting(1, 2)
+	g.awaitLog(1, "the bootstrap needs all 1 servers, and 127.0.0.2:")
 	g.never("they begin without the first one", time.Second, func() bool { return g.serves(1) || g.serves(2) })
 	g.up(0)
-	g.has(0, 3, 0)
+	g.awaitVoterCounts(0, 3, 0)
 	g.wantMarkKept()
 }
 
@@ -47,7 +47,7 @@ func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 	g.up()
 	l := g.load(3, 10)
 	for range rounds(t, 2) {
-		l.more(20)
+		l.awaitWrites(20)
 		leader := g.leader()
 		leaving := []int{leader, (leader + 1) % 3}
 		var commands []*subprocess.Child
@@ -62,10 +62,10 @@ func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 			require.NoError(g.T, cmd.Kill())
 		}
 		g.up(leaving...)
-		g.has((leader+2)%3, 3, 0)
+		g.awaitVoterCounts((leader+2)%3, 3, 0)
 	}
 	l.end()
-	l.account(g.agree())
+	l.checkAckedWrites(g.wantEqualTrees())
 }
 
 // TestSelfManaged_FormerMembersFormNoQuorum: four of five servers have left, and come back with their old disks while
@@ -74,17 +74,17 @@ func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 5, 5)
 	g.up()
-	g.has(0, 5, 0)
+	g.awaitVoterCounts(0, 5, 0)
 	g.leave(1, 2, 3, 4)
-	g.has(0, 1, 0)
+	g.awaitVoterCounts(0, 1, 0)
 	g.stop(1, 2, 3, 4)
 	g.put(0, mark)
 	g.kill(0)
-	g.begin(1, 2, 3, 4)
-	g.says(1, "an ensemble exists, but none of its members answers")
+	g.startWithoutWaiting(1, 2, 3, 4)
+	g.awaitLog(1, "an ensemble exists, but none of its members answers")
 	g.never("they serve by their old list", time.Second, func() bool { return g.serves(1) || g.serves(2) || g.serves(3) || g.serves(4) })
 	g.up(0)
-	g.has(0, 5, 0)
+	g.awaitVoterCounts(0, 5, 0)
 	g.wantMarkKept()
 }
 
@@ -95,13 +95,13 @@ func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 	g := planSelfManaged(t, 3, 3)
 	g.up()
 	g.put(0, mark)
-	g.agree()
+	g.wantEqualTrees()
 	g.stop(0, 1, 2)
 	g.empty(0, 1)
-	g.begin(0, 1)
-	g.says(0, "the bootstrap needs all 3 servers")
-	g.begin(2)
-	g.says(0, "belongs to an ensemble that has no leader")
+	g.startWithoutWaiting(0, 1)
+	g.awaitLog(0, "the bootstrap needs all 3 servers")
+	g.startWithoutWaiting(2)
+	g.awaitLog(0, "belongs to an ensemble that has no leader")
 	g.never("somebody serves", time.Second, func() bool { return g.serves(0) || g.serves(1) || g.serves(2) })
 	g.kill(0, 1)
 	g.more = []string{"trustEmptyServers=true"}
@@ -123,15 +123,15 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 		g.kill(victim)
 		g.empty(victim)
 		g.up(victim)
-		g.has(victim, 3, 0)
-		l.more(20)
+		g.awaitVoterCounts(victim, 3, 0)
+		l.awaitWrites(20)
 	}
 	wait.Within(g.T, waitTimeout, "the new server has replaced the old one in the membership", func() bool {
-		list := g.list(0)
+		list := g.membership(0)
 		return strings.Contains(list, "server.4=") && strings.Count(list, "server.") == 3
 	})
 	l.end()
-	l.account(g.agree())
+	l.checkAckedWrites(g.wantEqualTrees())
 }
 
 // TestSelfManaged_SplitDNSFormsOneEnsemble: DNS first returns two disjoint halves of the servers, then all. Only one
@@ -140,17 +140,17 @@ func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
 	g.size[3] = 2 // this server still has an outdated ensemble.size
-	g.show(g.at[:2]...)
-	g.begin()
-	g.says(0, "the bootstrap needs 4 servers, but discovery finds 2")
-	g.show(g.at[2:]...)
-	g.says(2, "the bootstrap needs 4 servers, but .* has ensemble.size=2")
+	g.setAddresses(g.at[:2]...)
+	g.startWithoutWaiting()
+	g.awaitLog(0, "the bootstrap needs 4 servers, but discovery finds 2")
+	g.setAddresses(g.at[2:]...)
+	g.awaitLog(2, "the bootstrap needs 4 servers, but .* has ensemble.size=2")
 	g.kill(3)
 	g.size[3] = 4
-	g.show(g.at...)
+	g.setAddresses(g.at...)
 	g.up()
-	g.has(2, 3, 1)
-	g.agree()
+	g.awaitVoterCounts(2, 3, 1)
+	g.wantEqualTrees()
 }
 
 // TestSelfManaged_InterruptedBootstrapFormsOneEnsemble: all servers are killed as soon as the first has stored the
@@ -158,7 +158,7 @@ func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
-	g.begin()
+	g.startWithoutWaiting()
 	first := -1
 	wait.Within(g.T, waitTimeout, "a server has its id", func() bool {
 		for i := range g.Servers {
@@ -172,8 +172,8 @@ func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	g.kill(0, 1, 2)
 	g.empty(first)
 	g.up()
-	g.has(0, 3, 0)
-	g.agree()
+	g.awaitVoterCounts(0, 3, 0)
+	g.wantEqualTrees()
 }
 
 // TestSelfManaged_UnreachableVoterIsReplaced: a DNS outage demotes nobody. A voter that is unreachable for long is
@@ -183,28 +183,28 @@ func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
 	g := planSelfManaged(t, 4, 4)
 	g.more = []string{"ensemble.replaceAfter=3000", "peerTimeout=2000"}
 	g.up()
-	g.has(0, 3, 1)
+	g.awaitVoterCounts(0, 3, 1)
 	l := g.load(3, 10)
 	g.fail(dns.RcodeNameError)
-	before := g.list(0)
-	l.more(50)
-	g.never("the list changes", 4*time.Second, func() bool { return g.list(0) != before })
+	before := g.membership(0)
+	l.awaitWrites(50)
+	g.never("the list changes", 4*time.Second, func() bool { return g.membership(0) != before })
 	for range 2 {
 		leader := g.leader()
-		was := g.list(leader)
+		was := g.membership(leader)
 		silent := slices.IndexFunc(g.at, func(address string) bool {
 			line := was[strings.Index(was, address+":"):]
 			line, _, _ = strings.Cut(line, "\n")
 			return address != g.at[leader] && strings.Contains(line, ":participant;")
 		})
 		g.signal(syscall.SIGSTOP, silent)
-		wait.Within(g.T, waitTimeout, "another server votes in its place", func() bool { return g.list(g.leader()) != was })
-		l.more(50)
+		wait.Within(g.T, waitTimeout, "another server votes in its place", func() bool { return g.membership(g.leader()) != was })
+		l.awaitWrites(50)
 		g.signal(syscall.SIGCONT, silent)
 	}
-	g.has(g.leader(), 3, 1)
+	g.awaitVoterCounts(g.leader(), 3, 1)
 	l.end()
-	l.account(g.agree())
+	l.checkAckedWrites(g.wantEqualTrees())
 }
 
 // TestSelfManaged_ReinstallKeepsData: all servers stop, and restart together with two new ones. The data are kept, and
@@ -217,9 +217,9 @@ func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	g.put(0, mark)
 	g.stop(0, 1, 2)
 	g.size = []int{5, 5, 5, 5, 5}
-	g.show(g.at...)
+	g.setAddresses(g.at...)
 	g.up()
-	g.has(0, 5, 0)
+	g.awaitVoterCounts(0, 5, 0)
 	g.wantMarkKept()
 }
 
@@ -262,6 +262,6 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 		text, err := os.ReadFile(filepath.Join(g.Dir(leaving), "data", "troupe", "membership"))
 		return err == nil && !strings.Contains(string(text), `"Leaving"`)
 	})
-	g.has(leader, 3, 0)
-	g.agree()
+	g.awaitVoterCounts(leader, 3, 0)
+	g.wantEqualTrees()
 }

@@ -19,21 +19,21 @@ func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.fail(dns.RcodeServerFailure)
-	g.begin(0, 1)
-	g.says(0, "ensemble.servers does not resolve")
-	g.show(g.at...)
-	g.says(0, "the bootstrap needs all 3 servers, and 127.0.0.4:\\d+ does not answer")
+	g.startWithoutWaiting(0, 1)
+	g.awaitLog(0, "ensemble.servers does not resolve")
+	g.setAddresses(g.at...)
+	g.awaitLog(0, "the bootstrap needs all 3 servers, and 127.0.0.4:\\d+ does not answer")
 	g.never("a server serves without the third", time.Second, func() bool { return g.serves(0) || g.serves(1) })
 	g.up(2)
 	g.up()
 	g.put(1, mark)
-	list := g.list(0)
+	list := g.membership(0)
 	for i, address := range g.at {
 		if want := address; !strings.Contains(list, want) {
 			t.Errorf("server %d is not a member:\n%s", i+1, list)
 		}
 	}
-	g.agree()
+	g.wantEqualTrees()
 	for i := range 3 {
 		if strings.Contains(g.log(i), "myid") {
 			t.Errorf("server %d mentions myid in its log, although a self-managed server has none", i+1)
@@ -41,7 +41,7 @@ func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 	}
 	g.kill(0, 1, 2)
 	g.fail(dns.RcodeNameError)
-	g.show()
+	g.setAddresses()
 	g.up(0, 2)
 	g.wantMarkKept(0, 2)
 }
@@ -49,12 +49,12 @@ func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 // voters returns the numbers of voters and observers in a server's membership.
 func (g *selfManaged) voters(server int) (voters, observers int) {
 	g.Helper()
-	list := g.list(server)
+	list := g.membership(server)
 	return strings.Count(list, ":participant;"), strings.Count(list, ":observer;")
 }
 
-// has waits until the membership has these numbers of voters and observers.
-func (g *selfManaged) has(server, voters, observers int) {
+// awaitVoterCounts waits until the membership has these numbers of voters and observers.
+func (g *selfManaged) awaitVoterCounts(server, voters, observers int) {
 	g.Helper()
 	wait.Within(g.T, waitTimeout, fmt.Sprintf("%d voters and %d observers", voters, observers), func() bool {
 		v, o := g.voters(server)
@@ -67,8 +67,8 @@ func (g *selfManaged) command(server int, args ...string) ([]byte, error) {
 	return exec.CommandContext(g.ctx, binary(g.T), append(args, filepath.Join(g.Dir(server), "zoo.cfg"))...).CombinedOutput()
 }
 
-// shows waits until a command on a server's zoo.cfg prints a text.
-func (g *selfManaged) shows(server int, command, text string) {
+// awaitOutput waits until a command on a server's zoo.cfg prints a text.
+func (g *selfManaged) awaitOutput(server int, command, text string) {
 	g.Helper()
 	wait.Within(g.T, waitTimeout, command+" says "+text, func() bool {
 		out, err := g.command(server, command)
@@ -95,27 +95,27 @@ func TestSelfManaged_GrowsShrinksAndRejoins(t *testing.T) {
 	g := planSelfManaged(t, 3, 1)
 	g.up(0)
 	g.put(0, mark)
-	g.show(g.at...)
+	g.setAddresses(g.at...)
 	g.up(1, 2)
-	g.has(0, 3, 0)
-	g.shows(0, "status", "Servers: 3. Voters: 3. If all voters run, 1 may fail.")
+	g.awaitVoterCounts(0, 3, 0)
+	g.awaitOutput(0, "status", "Servers: 3. Voters: 3. If all voters run, 1 may fail.")
 	l := g.load(3, 10)
-	l.more(50)
+	l.awaitWrites(50)
 	g.kill(0)
-	l.more(50)
+	l.awaitWrites(50)
 	g.up(0)
 	leader := g.leader()
 	g.leave(leader, (leader+1)%3)
 	last := (leader + 2) % 3
-	g.has(last, 1, 0)
-	g.shows(leader, "status", "Warning: this server is not a member of the ensemble")
+	g.awaitVoterCounts(last, 1, 0)
+	g.awaitOutput(leader, "status", "Warning: this server is not a member of the ensemble")
 	g.stop(leader, (leader+1)%3)
-	l.more(50)
+	l.awaitWrites(50)
 	g.up(leader, (leader+1)%3)
-	g.has(last, 3, 0)
+	g.awaitVoterCounts(last, 3, 0)
 	l.end()
-	tree := g.agree()
-	l.account(tree)
+	tree := g.wantEqualTrees()
+	l.checkAckedWrites(tree)
 	if tree[mark].Data != mark {
 		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}

@@ -25,7 +25,7 @@ const ephemeral = "/ephemeral"
 // the previous one may have left.
 func (e *ensemble) ephemeralOwner(server int, path string, timeout time.Duration) (conn *client.Conn) {
 	e.Helper()
-	e.persist(func() error {
+	e.retryOnConnectionLoss(func() error {
 		conn = e.session(server, timeout)
 		if err := conn.Delete(wait.WithTimeout(e.T, waitTimeout), path, client.AnyVersion); err != nil && !errors.Is(err, wire.NoNode) {
 			return err
@@ -36,8 +36,8 @@ func (e *ensemble) ephemeralOwner(server int, path string, timeout time.Duration
 	return conn
 }
 
-// there reports whether a znode exists on a server, after a sync.
-func (e *ensemble) there(server int, path string) (there bool) {
+// exists reports whether a znode exists on a server, after a sync.
+func (e *ensemble) exists(server int, path string) (there bool) {
 	e.Helper()
 	e.use(server, func(conn *client.Conn) error {
 		err := conn.Sync(wait.WithTimeout(e.T, waitTimeout), path)
@@ -80,7 +80,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 	require.NoError(e.T, moved.Close(wait.WithTimeout(e.T, waitTimeout)))
 	for i := range e.Servers {
-		if e.there(i, ephemeral) {
+		if e.exists(i, ephemeral) {
 			t.Errorf("the ephemeral of a closed session is there on server.%d", i+1)
 		}
 	}
@@ -96,7 +96,7 @@ func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	leader := e.leader()
 	cut := []int{leader}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		cut = []int{e.others(leader)[0], leader}
 	}
 	for _, server := range cut {
@@ -151,19 +151,19 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 		t.Error("the watch did not fire after the leader change")
 	}
 	for _, path := range []string{"/stays", "/goes", "/orphan"} {
-		if there, early := e.there(at, path), time.Since(abandoned) < sessionTimeout; !there && early {
+		if there, early := e.exists(at, path), time.Since(abandoned) < sessionTimeout; !there && early {
 			t.Errorf("the ephemeral %s was deleted before its session timeout", path)
 		}
 	}
 	<-orphan.Done()
-	wait.Within(e.T, waitTimeout, "the abandoned sessions have expired", func() bool { return !e.there(at, "/goes") && !e.there(at, "/orphan") })
+	wait.Within(e.T, waitTimeout, "the abandoned sessions have expired", func() bool { return !e.exists(at, "/goes") && !e.exists(at, "/orphan") })
 	if took := time.Since(abandoned); took < sessionTimeout {
 		t.Errorf("the abandoned session expired after %v, want at least its timeout", took)
 	}
 	if _, err := e.resume(orphan, at); !errors.Is(err, client.ErrSessionExpired) {
 		t.Errorf("resuming an expired session = %v, want ErrSessionExpired", err)
 	}
-	if !e.there(at, "/stays") || stays.Err() != nil {
+	if !e.exists(at, "/stays") || stays.Err() != nil {
 		t.Errorf("the connected session lost its ephemeral or its connection (error %v)", stays.Err())
 	}
 }
@@ -192,14 +192,14 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 			require.NoError(e.T, err)
 			defer session.Abandon()
 			create := e.creating(ephemeral, wire.ModeEphemeral)
-			e.persist(func() error { return create(session.API) })
+			e.retryOnConnectionLoss(func() error { return create(session.API) })
 			paused := c.which(e, leader)
 			e.signal(syscall.SIGSTOP, paused...)
 			<-time.After(pause) // stay paused for longer than the session timeout
 			e.signal(syscall.SIGCONT, paused...)
 			e.writable(at)
 			e.never("the session expires after the pause", sessionTimeout, func() bool { return session.State() == client.Expired })
-			if !e.there(at, ephemeral) {
+			if !e.exists(at, ephemeral) {
 				t.Error("the session's ephemeral was deleted after the pause")
 			}
 		})
@@ -226,12 +226,12 @@ func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 		}
 		writer, reader := conns[n%len(conns)], conns[(n+1)%len(conns)]
 		want := fmt.Sprint(n)
-		e.persist(func() error {
+		e.retryOnConnectionLoss(func() error {
 			_, err := writer.Set(wait.WithTimeout(e.T, waitTimeout), mark, []byte(want), client.AnyVersion)
 			return err
 		})
 		var got []byte
-		e.persist(func() (err error) {
+		e.retryOnConnectionLoss(func() (err error) {
 			if err = reader.Sync(wait.WithTimeout(e.T, waitTimeout), mark); err == nil {
 				got, _, err = reader.Get(wait.WithTimeout(e.T, waitTimeout), mark, false)
 			}
@@ -269,7 +269,7 @@ func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	}
 	e.Heal()
 	e.up()
-	if tree := e.agree(); !strings.HasPrefix(tree[mark].Data, "new") {
+	if tree := e.wantEqualTrees(); !strings.HasPrefix(tree[mark].Data, "new") {
 		t.Errorf("%s = %+v, want the newer data", mark, tree[mark])
 	}
 }

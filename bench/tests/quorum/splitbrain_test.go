@@ -28,16 +28,16 @@ func grown(t *testing.T) (g *selfManaged, snapshot string) {
 	g.stop(0)
 	require.NoError(g.T, os.CopyFS(filepath.Join(snapshot, "data"), os.DirFS(g.data(0))))
 	g.up()
-	g.has(0, 3, 0)
+	g.awaitVoterCounts(0, 3, 0)
 	g.put(0, mark)
-	g.agree()
+	g.wantEqualTrees()
 	return g, snapshot
 }
 
 // rollBacks are the disk rollbacks after which the first server believes that it is the only member.
 var rollBacks = map[string]func(g *selfManaged, snapshot string){
 	"empty disk":   func(g *selfManaged, _ string) { g.empty(0) },
-	"old snapshot": func(g *selfManaged, snapshot string) { g.exchange(0, snapshot) },
+	"old snapshot": func(g *selfManaged, snapshot string) { g.replaceData(0, snapshot) },
 }
 
 // runStandalone runs a member as a standalone server while the callback runs, and then stops it.
@@ -51,8 +51,8 @@ func (e *ensemble) runStandalone(server int, use func()) {
 	require.NoError(e.T, alone.Stop(wait.WithTimeout(e.T, waitTimeout)))
 }
 
-// prints waits until 'troupe status' prints a text, whatever its exit status.
-func (g *selfManaged) prints(server int, text string) {
+// awaitStatusText waits until 'troupe status' prints a text, whatever its exit status.
+func (g *selfManaged) awaitStatusText(server int, text string) {
 	g.Helper()
 	wait.Within(g.T, waitTimeout, "status prints "+text, func() bool {
 		out, _ := g.command(server, "status") // the command fails while the server is not serving
@@ -60,8 +60,8 @@ func (g *selfManaged) prints(server int, text string) {
 	})
 }
 
-// answers waits until the response from a URL contains a text.
-func (e *ensemble) answers(url, text string) {
+// awaitHTTPText waits until the response from a URL contains a text.
+func (e *ensemble) awaitHTTPText(url, text string) {
 	e.Helper()
 	wait.Within(e.T, waitTimeout, url+" has "+text, func() bool {
 		r, err := http.Get(url)
@@ -82,12 +82,12 @@ func TestSplitBrain_RolledBackSoleVoterRejoinsItsEnsemble(t *testing.T) {
 			g, snapshot := grown(t)
 			g.kill(0)
 			rollBack(g, snapshot)
-			g.begin(0)
+			g.startWithoutWaiting(0)
 			// On a stalled machine the others' probes may come too late, and the server is fenced instead.
 			fenced := func() bool { return strings.Contains(g.log(0), "this server is fenced") }
 			wait.Within(g.T, waitTimeout, "the first server has rejoined, or is fenced", func() bool { return fenced() || g.rejoined(0) })
 			if g.put(1, "/later"); !fenced() {
-				g.agree()
+				g.wantEqualTrees()
 			}
 		})
 	}
@@ -105,7 +105,7 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g, snapshot := grown(t)
-			ports, err := servers.FreePorts(2)
+			ports, err := servers.ReserveFreePorts(2)
 			require.NoError(g.T, err)
 			t.Cleanup(func() { servers.ReleasePorts(ports...) })
 			admin := fmt.Sprintf("http://127.0.0.1:%d", ports[0])
@@ -118,13 +118,13 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 			g.puts(0, "/split", 3)
 			g.signal(syscall.SIGCONT, 1, 2)
 
-			g.says(0, `"code":"split_brain".*this server is fenced`)
-			g.prints(0, "Code: split_brain")
-			g.answers(admin+"/readyz", "code: split_brain")
+			g.awaitLog(0, `"code":"split_brain".*this server is fenced`)
+			g.awaitStatusText(0, "Code: split_brain")
+			g.awaitHTTPText(admin+"/readyz", "code: split_brain")
 			for _, gauge := range []string{"fenced", "split_brain"} {
-				g.answers(fmt.Sprintf("http://127.0.0.1:%d/metrics", ports[1]), "\n"+gauge+" 1")
+				g.awaitHTTPText(fmt.Sprintf("http://127.0.0.1:%d/metrics", ports[1]), "\n"+gauge+" 1")
 			}
-			g.prints(1, "Warning: split brain")
+			g.awaitStatusText(1, "Warning: split brain")
 			if err := g.write(0, time.Second); err == nil {
 				t.Error("the fenced server has accepted a write")
 			}
@@ -132,12 +132,12 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 
 			g.stop(0) // follow the repair advice in the server's status
 			require.NoError(g.T, os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
-			if out, err := g.troupe("log", "/split", "--below", "--data", g.aside(0)[0]); err != nil || !strings.Contains(out, "/split/2") {
+			if out, err := g.troupe("log", "/split", "--below", "--data", g.movedDataDirs(0)[0]); err != nil || !strings.Contains(out, "/split/2") {
 				t.Errorf("the fenced server's data: %v, %s; want the creation of /split/2", err, out)
 			}
-			g.show(g.at...)
+			g.setAddresses(g.at...)
 			g.up(0)
-			if tree := g.agree(); tree[mark].Data != mark || tree["/later"].Data == "" {
+			if tree := g.wantEqualTrees(); tree[mark].Data != mark || tree["/later"].Data == "" {
 				t.Errorf("tree after the remedy = %+v, want %s and /later", tree, mark)
 			}
 		})
@@ -157,23 +157,23 @@ func TestBootstrap_ServerWithStandaloneDataWaitsForAllPeers(t *testing.T) {
 			g := planSelfManaged(t, 3, 3)
 			g.up()
 			g.put(0, mark)
-			g.agree()
+			g.wantEqualTrees()
 			g.stop(0, 1, 2)
 			g.empty(2)
 			g.runStandalone(2, func() {
-				if g.there(2, "/"); written {
+				if g.exists(2, "/"); written {
 					g.put(2, "/own")
 				}
 			})
-			g.begin(2)
-			g.prints(2, "Code: bootstrap_waiting")
+			g.startWithoutWaiting(2)
+			g.awaitStatusText(2, "Code: bootstrap_waiting")
 			g.up(0, 1)
 			if written {
-				g.prints(2, "Code: cluster_id_mismatch")
+				g.awaitStatusText(2, "Code: cluster_id_mismatch")
 				return
 			}
 			g.up(2)
-			if tree := g.agree(); tree[mark].Data != mark {
+			if tree := g.wantEqualTrees(); tree[mark].Data != mark {
 				t.Errorf("%s = %+v, want it on all servers", mark, tree[mark])
 			}
 		})
@@ -187,9 +187,9 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	for i := range e.Servers {
 		e.runStandalone(i, func() { e.put(i, fmt.Sprint("/of", i)) })
 	}
-	e.begin(0, 1, 2)
+	e.startWithoutWaiting(0, 1, 2)
 	for i := range e.Servers {
-		if e.says(i, "each ran standalone, and their data differ"); e.serves(i) {
+		if e.awaitLog(i, "each ran standalone, and their data differ"); e.serves(i) {
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}
@@ -197,7 +197,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	e.wipe(1, 2)
 	more = []string{"trustEmptyServers=true"}
 	e.up()
-	if tree := e.agree(); tree["/of0"].Data == "" || tree["/of1"].Data != "" {
+	if tree := e.wantEqualTrees(); tree["/of0"].Data == "" || tree["/of1"].Data != "" {
 		t.Errorf("tree = %+v, want only /of0", tree)
 	}
 }
@@ -205,9 +205,9 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 func TestBootstrap_StartAsFollowerJoinsButNeverBootstraps(t *testing.T) {
 	t.Parallel()
 	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
-	e.begin(1, 2)
+	e.startWithoutWaiting(1, 2)
 	for _, i := range []int{1, 2} {
-		if e.says(i, `"code":"join_only"`); e.serves(i) { // this is logged only after initLimit has passed, by when the server would have bootstrapped
+		if e.awaitLog(i, `"code":"join_only"`); e.serves(i) { // this is logged only after initLimit has passed, by when the server would have bootstrapped
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}

@@ -21,10 +21,10 @@ func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 	for i := 2; i >= 0; i-- {
 		m.stop(i)
 		m.at[i] = fmt.Sprintf("127.0.0.%d", i+12)
-		m.show(m.at...)
+		m.setAddresses(m.at...)
 		m.up(i)
-		wait.Within(m.T, waitTimeout, "three servers vote", func() bool { return strings.Count(m.list(i), ":participant") == 3 })
+		wait.Within(m.T, waitTimeout, "three servers vote", func() bool { return strings.Count(m.membership(i), ":participant") == 3 })
 	}
-	m.lists(0, m.at...)
-	m.holds(map[string]bool{mark: true})
+	m.awaitMembership(0, m.at...)
+	m.wantPaths(map[string]bool{mark: true})
 }

@@ -17,7 +17,7 @@ const cliMt = "/usr/lib/zookeeper/bin/cli_mt"
 // cliMtEvent matches cli_mt's output for a watch event or, without a path, for a connection state change.
 var cliMtEvent = regexp.MustCompile(`^Watcher (\w+) state = (\w+)(?: for path (.*))?$`)
 
-var cliMtDialect = dialect{
+var cliMtDialect = outputFormat{
 	event: func(line string) (string, bool) {
 		m := cliMtEvent.FindStringSubmatch(line)
 		switch {
@@ -37,7 +37,7 @@ var cliMtDialect = dialect{
 func TestCliMt_ParsesInterleavedLogLines(t *testing.T) {
 	const log = "2026-12-19 22:30:24,985:2744(0x7ff376ff86c0):ZOO_ERROR@check_events@2985: refused\n"
 	c := &console{t: t, lines: make(chan string, 10), events: make(chan string, 10)}
-	c.sort(strings.NewReader(log+"Watcher SESSION_EVENT state = CONNECTING_STATE"+log+log+"\n"+
+	c.routeOutput(strings.NewReader(log+"Watcher SESSION_EVENT state = CONNECTING_STATE"+log+log+"\n"+
 		"Watcher CREATED_EVENT state = CONNECTED_STATE"+log+" for path /a\nCreating [/a]\n"+log), cliMtDialect)
 	c.expectEvent("CONNECTING_STATE")
 	c.expectEvent("CREATED_EVENT /a")
@@ -65,7 +65,7 @@ func cliMtShell(t *testing.T, f deployment) {
 	z.mustCreateWith("/climt/secret", "bob's", 0, zk.DigestACL(zk.PermAll, "bob", "secret"))
 	p := startProxy(t, at.here, at.there)
 	c := openCliMt(t, p.addr())
-	c.follow(testdata(t, "climt.txt"))
+	c.runScript(testdata(t, "climt.txt"))
 
 	// After reconnecting, the client has the same session and its watch, and is notified of the change that it missed.
 	c.say("wexists /climt/mine")

@@ -19,7 +19,7 @@ func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
 	address := s.here + "," + s.there
 	z := connect(t, address)
 	var without []string
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		without = []string{"java", "zkcli"}
 	}
 	alive := startSurvivors(t, z, address, without...)

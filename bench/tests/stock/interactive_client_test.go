@@ -17,8 +17,8 @@ import (
 	"troupe/actors/supervise/subprocess"
 )
 
-// dialect classifies the output lines of one client program.
-type dialect struct {
+// outputFormat classifies the output lines of one client program.
+type outputFormat struct {
 	// event converts a line that shows a watch event to "Type path".
 	event func(line string) (event string, ok bool)
 	// noise reports whether to ignore a line of output. Blank lines are always ignored.
@@ -46,7 +46,7 @@ type console struct {
 const consoleBacklog = 4096
 
 // open starts an interactive client.
-func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
+func open(t *testing.T, cmd *exec.Cmd, d outputFormat) *console {
 	t.Helper()
 	input, in, err := os.Pipe()
 	if err != nil {
@@ -59,7 +59,7 @@ func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
 		t: t, in: in, bound: make(map[string]string),
 		lines: make(chan string, consoleBacklog), events: make(chan string, consoleBacklog),
 	}
-	go c.sort(output, d)
+	go c.routeOutput(output, d)
 	if c.child, err = subprocess.Spawn(cmd); err != nil {
 		t.Fatal(err)
 	}
@@ -73,8 +73,8 @@ func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
 	return c
 }
 
-// sort routes each output line to the channel for watch events or to the channel for other lines.
-func (c *console) sort(output io.Reader, d dialect) {
+// routeOutput routes each output line to the channel for watch events or to the channel for other lines.
+func (c *console) routeOutput(output io.Reader, d outputFormat) {
 	begun := "" // first part of a line that a log line has interrupted
 	for s := bufio.NewScanner(output); s.Scan(); {
 		line := begun + s.Text()
@@ -283,10 +283,10 @@ func (c *console) fill(command string) string {
 	})
 }
 
-// follow plays a script: "> command" is sent, "! Type path" is the next watch event, any other
+// runScript plays a script: "> command" is sent, "! Type path" is the next watch event, any other
 // line is the next line of output, and lines that begin with "~ " come in whatever order. What
 // begins with "standalone: " or "ensemble: " is for such servers only. "#" begins a comment.
-func (c *console) follow(script string) {
+func (c *console) runScript(script string) {
 	c.t.Helper()
 	text, err := os.ReadFile(script)
 	if err != nil {

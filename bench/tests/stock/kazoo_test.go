@@ -32,6 +32,6 @@ func kazooSuite(t *testing.T, f deployment) {
 	servertest.RequireDependency(t, kazooMissing())
 	at := shared(t, f)
 	cmd := pythonCommand(t, "kazoo/suite.py", at.here)
-	cmd.Env = append(cmd.Env, "TROUPE_STOCK_SPREAD="+spread(t, at))
+	cmd.Env = append(cmd.Env, "TROUPE_STOCK_SPREAD="+roundRobinAddr(t, at))
 	runSuite(t, f, cmd)
 }

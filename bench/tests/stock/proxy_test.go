@@ -53,7 +53,7 @@ func (p *proxy) accept() {
 		if err != nil {
 			return // the test is over
 		}
-		server, err := net.Dial("tcp", p.turn())
+		server, err := net.Dial("tcp", p.nextServer())
 		if err != nil {
 			client.Close()
 			continue
@@ -65,14 +65,14 @@ func (p *proxy) accept() {
 		} else {
 			p.conns = append(p.conns, client, server)
 			go relay(server, client)
-			go p.learn(client, server)
+			go p.relayAndRecordSession(client, server)
 		}
 		p.mu.Unlock()
 	}
 }
 
-// turn returns the address of the next server, round robin.
-func (p *proxy) turn() string {
+// nextServer returns the address of the next server, round robin.
+func (p *proxy) nextServer() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.next++
@@ -86,9 +86,9 @@ func relay(to, from net.Conn) {
 	_, _ = io.Copy(to, from) // the client handles connection errors itself
 }
 
-// learn relays the server's side and notes the session in its first frame, the connect response:
+// relayAndRecordSession relays the server's side and notes the session in its first frame, the connect response:
 // length, protocol version, timeout, session id, length of the password, password.
-func (p *proxy) learn(client, server net.Conn) {
+func (p *proxy) relayAndRecordSession(client, server net.Conn) {
 	var reply [4 + 4 + 4 + 8 + 4 + 16]byte
 	if _, err := io.ReadFull(server, reply[:]); err == nil {
 		var s session
@@ -137,7 +137,7 @@ func (p *proxy) endSession() {
 	p.t.Helper()
 	p.refuse(true)
 	defer p.refuse(false)
-	conn, err := net.DialTimeout("tcp", p.turn(), waitTimeout)
+	conn, err := net.DialTimeout("tcp", p.nextServer(), waitTimeout)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -167,8 +167,8 @@ func (p *proxy) endSession() {
 	}
 }
 
-// spread returns one address whose connections alternate between two servers.
-func spread(t *testing.T, s *group) string {
+// roundRobinAddr returns one address whose connections alternate between two servers.
+func roundRobinAddr(t *testing.T, s *group) string {
 	if s.here == s.there {
 		return s.here
 	}

@@ -35,7 +35,7 @@ func newGrowing(t *testing.T, most int) *growing {
 		g.spec.Config = append(g.spec.Config, "skipACL=yes", "readonlymode.enabled=true")
 	}
 	var err error
-	if g.ports, err = servers.FreePorts(3 * most); err != nil {
+	if g.ports, err = servers.ReserveFreePorts(3 * most); err != nil {
 		t.Fatal(err)
 	}
 	for i := range most {
@@ -105,14 +105,14 @@ func followers(t *testing.T) []*follower {
 			return exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", classes+":"+classPath, "Follower", addr)
 		}},
 	}
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		return all[:1]
 	}
 	return all
 }
 
-// until waits for an event with the given suffix, and skips earlier events, because the number of disconnects varies.
-func (f *follower) until(event string) {
+// awaitEvent waits for an event with the given suffix, and skips earlier events, because the number of disconnects varies.
+func (f *follower) awaitEvent(event string) {
 	f.t.Helper()
 	for !strings.HasSuffix(f.next(f.events, "! ", event), event) {
 	}
@@ -138,9 +138,9 @@ func TestClients_FollowReconfiguration(t *testing.T) {
 	for _, f := range followers(t) {
 		t.Run(f.name, func(t *testing.T) { servertest.RequireDependency(t, f.missing) })
 		if f.missing == nil {
-			f.console = open(t, f.command(t, g.addrs(1)), survivorDialect)
+			f.console = open(t, f.command(t, g.addrs(1)), survivorOutputFormat)
 			f.at = f.name + ": "
-			f.until("servers " + g.addrs(1))
+			f.awaitEvent("servers " + g.addrs(1))
 			all = append(all, f)
 		}
 	}
@@ -157,7 +157,7 @@ func TestClients_FollowReconfiguration(t *testing.T) {
 			return err == nil && slices.Equal(listed, numbers)
 		})
 		for _, f := range all {
-			f.until("servers " + g.addrs(numbers...))
+			f.awaitEvent("servers " + g.addrs(numbers...))
 		}
 	}
 
@@ -190,10 +190,10 @@ func TestClients_FollowReconfiguration(t *testing.T) {
 	}
 	for _, f := range all {
 		if f.again {
-			f.until("SUSPENDED")
+			f.awaitEvent("SUSPENDED")
 			f.does("again", "started")
 		}
-		f.until("READ_ONLY")
+		f.awaitEvent("READ_ONLY")
 		f.does("read /follow", "has all")
 		f.does("write 2", "refused: <any>")
 	}
@@ -201,7 +201,7 @@ func TestClients_FollowReconfiguration(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range all {
-		f.until("CONNECTED")
+		f.awaitEvent("CONNECTED")
 		f.does("write 3", "written")
 	}
 }

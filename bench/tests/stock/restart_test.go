@@ -29,8 +29,8 @@ type survivor struct {
 // survivorConfig has sessions that are short enough to see them expire, and long enough for clients to come back on a busy machine.
 var survivorConfig = []string{"tickTime=1000", "maxSessionTimeout=12000", "extendedTypesEnabled=true"}
 
-// survivorDialect classifies the output of the survivor programs in testdata.
-var survivorDialect = dialect{
+// survivorOutputFormat classifies the output of the survivor programs in testdata.
+var survivorOutputFormat = outputFormat{
 	event: func(line string) (string, bool) { return strings.CutPrefix(line, "EVENT ") },
 	noise: func(string) bool { return false },
 }
@@ -48,15 +48,15 @@ func survivors(t *testing.T) []*survivor {
 	java, kazoo, node, shell, cshell := own, own, own, own, own
 	java.name, java.missing = "java", javaMissing()
 	java.start = func(t *testing.T, addr string) *console {
-		return ready(open(t, javaCommand(t, "Survivor", addr, "java"), survivorDialect))
+		return ready(open(t, javaCommand(t, "Survivor", addr, "java"), survivorOutputFormat))
 	}
 	kazoo.name, kazoo.missing = "kazoo", kazooMissing()
 	kazoo.start = func(t *testing.T, addr string) *console {
-		return ready(open(t, pythonCommand(t, "kazoo/survivor.py", addr, "kazoo"), survivorDialect))
+		return ready(open(t, pythonCommand(t, "kazoo/survivor.py", addr, "kazoo"), survivorOutputFormat))
 	}
 	node.name, node.missing = "node", nodeMissing
 	node.start = func(t *testing.T, addr string) *console {
-		return ready(open(t, nodeCommand(t, modules, "node/survivor.js", addr, "node"), survivorDialect))
+		return ready(open(t, nodeCommand(t, modules, "node/survivor.js", addr, "node"), survivorOutputFormat))
 	}
 	shell.name, shell.missing, shell.start = "zkcli", program(zkCli, "zookeeper"), startZkCliSurvivor
 	shell.connected = "SyncConnected"
@@ -68,13 +68,13 @@ func survivors(t *testing.T) []*survivor {
 
 func startZkCliSurvivor(t *testing.T, addr string) *console {
 	c := openZkCli(t, addr)
-	c.follow(testdata(t, "zkcli-restart.txt"))
+	c.runScript(testdata(t, "zkcli-restart.txt"))
 	return c
 }
 
 func startCliMtSurvivor(t *testing.T, addr string) *console {
 	c := openCliMt(t, addr)
-	c.follow(testdata(t, "climt-restart.txt"))
+	c.runScript(testdata(t, "climt-restart.txt"))
 	return c
 }
 
@@ -114,7 +114,7 @@ func restart(t *testing.T, f deployment) {
 	for _, s := range alive {
 		s.checkResumed(t, z)
 	}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		expire(t, z, alive)
 	}
 

@@ -24,7 +24,7 @@ func onEachDeployment(t *testing.T, test func(t *testing.T, f deployment)) {
 	t.Helper()
 	client(t)
 	forms := []deployment{ensemble}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		forms = append(forms, standalone)
 	}
 	for _, f := range forms {

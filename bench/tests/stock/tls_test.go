@@ -18,14 +18,14 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// tlsRig is a server with a TLS-only client port, and the key stores of several clients.
-type tlsRig struct {
+// tlsFixture is a server with a TLS-only client port, and the key stores of several clients.
+type tlsFixture struct {
 	t    *testing.T
 	dir  string
 	port string
 }
 
-func startTLS(t *testing.T) *tlsRig {
+func startTLS(t *testing.T) *tlsFixture {
 	t.Helper()
 	dir, ca, other := t.TempDir(), certtest.NewCA(t, "ca"), certtest.NewCA(t, "other")
 	one := ca.Issue(t, certtest.NamedTemplate("one"))
@@ -44,12 +44,12 @@ func startTLS(t *testing.T) *tlsRig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &tlsRig{t, dir, port}
+	return &tlsFixture{t, dir, port}
 }
 
 // java returns the zkCli command for a key store. The boolean makes zkCli verify the server's host name, which does not
 // match its certificate.
-func (r *tlsRig) java(ctx context.Context, store string, named bool, command ...string) *exec.Cmd {
+func (r *tlsFixture) java(ctx context.Context, store string, named bool, command ...string) *exec.Cmd {
 	password := "-Dzookeeper.ssl.keyStore.password=" + certtest.Password
 	if strings.HasSuffix(store, ".pem") {
 		password = "-Dnone" // given a password, Java would treat the key as encrypted
@@ -62,8 +62,8 @@ func (r *tlsRig) java(ctx context.Context, store string, named bool, command ...
 		"org.apache.zookeeper.ZooKeeperMain", "-server", "localhost:" + r.port}, command...)...)
 }
 
-// says runs a client until it has printed all wanted texts, in any order, and then kills it.
-func says(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string) {
+// awaitOutput runs a client until it has printed all wanted texts, in any order, and then kills it.
+func awaitOutput(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string) {
 	t.Helper()
 	read, write := io.Pipe()
 	cmd.Stdout, cmd.Stderr = write, write
@@ -119,14 +119,14 @@ func TestTLS_ThirdPartyClientsConnect(t *testing.T) {
 		{"kazoo, another authority's", kazoo("stranger.pem"), []string{unknown}, false},
 		{"kazoo, expired", kazoo("expired.pem"), []string{expired}, true},
 	} {
-		if c.long && !servertest.LongEnabled() {
+		if c.long && !servertest.LongTestsEnabled() {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
 			defer cancel()
-			says(t, cancel, c.command(ctx), c.want...)
+			awaitOutput(t, cancel, c.command(ctx), c.want...)
 		})
 	}
 }

@@ -15,7 +15,7 @@ const zkCli = "/usr/share/zookeeper/bin/zkCli.sh"
 // zkCliEvent matches zkCli's output for a watch event or, with type None, for a connection state change.
 var zkCliEvent = regexp.MustCompile(`^WatchedEvent state:(\w+) type:(\w+) path:(.*)$`)
 
-var zkCliDialect = dialect{
+var zkCliDialect = outputFormat{
 	event: func(line string) (string, bool) {
 		m := zkCliEvent.FindStringSubmatch(line)
 		switch {
@@ -53,7 +53,7 @@ func zkCliShell(t *testing.T, f deployment) {
 	}
 	c := openZkCli(t, addr)
 	c.deployment = f
-	c.follow(testdata(t, "zkcli.txt"))
+	c.runScript(testdata(t, "zkcli.txt"))
 	c.say("quit")
 	c.end() // the final Closed event is not checked, because zkCli may exit before it prints it
 	if code := c.child.ExitCode(); code != 0 {

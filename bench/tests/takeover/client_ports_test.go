@@ -22,9 +22,9 @@ func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
-	free, err := servers.FreePorts(1)
+	free, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 	h.put(1, "/new")
 	late := dialAny(t, o.addresses(2))
 	for i, s := range h.sites {
-		why := s.waits("two ensembles")
+		why := s.awaitUnavailable("two ensembles")
 		for _, part := range []string{late.SessionID().String(), "server 1", "remove follow", "move "} {
 			if !strings.Contains(why, part) {
 				t.Errorf("server %d does not say %q: %s", i+1, part, why)
@@ -52,18 +52,18 @@ func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 		}
 	}
 	h.kill(0, 1, 2)
-	h.begin(servers.Troupe, 0, 1, 2)
-	h.never("clients still use two ensembles", 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
+	h.wantNotServing("clients still use two ensembles", 0, 1, 2)
 	o.kill(0)
 	h.kill(0, 1, 2)
 	h.unfollow()
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.has(2, "/new")
 }
 
-// waits waits until the server reports that it is unavailable for a reason with this text, and returns the reason.
-func (s *site) waits(text string) (why string) {
+// awaitUnavailable waits until the server reports that it is unavailable for a reason with this text, and returns the reason.
+func (s *site) awaitUnavailable(text string) (why string) {
 	s.Helper()
 	wait.Until(s.T, "the server says "+text, func() bool {
 		why = daemon.UnavailableReason(s.dir + "/data")
@@ -93,34 +93,34 @@ func TestLiveMigration_ServersRefuseToServeBeforeCutover(t *testing.T) {
 	o.leader()
 	h := startNewServers(o, 3)
 	follow := h.sites[0].config[len(h.sites[0].config)-1]
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.put(0, "/copied")
 	h.kill(0, 1, 2)
 	h.unfollow()
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	if out, err := exec.Command(servertest.TroupeBinary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
 		t.Errorf("troupe check = %s, %v; want a mention of trustCopiedData", out, err)
 	}
 	for _, s := range h.sites {
-		if why := s.waits("has not handed over"); !strings.Contains(why, "trustCopiedData=true") {
+		if why := s.awaitUnavailable("has not handed over"); !strings.Contains(why, "trustCopiedData=true") {
 			t.Errorf("got %s, want a text with \"trustCopiedData=true\"", why)
 		}
 	}
 	h.kill(0, 1, 2)
 	h.unfollow(follow)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.put(1, "/again")
 	o.kill(0)
 	h.kill(0, 1, 2)
 	h.unfollow("trustCopiedData=true")
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.has(2, "/copied", "/again")
 	h.kill(0, 1, 2)
 	h.unfollow()
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.has(0, "/copied", "/again")
 }

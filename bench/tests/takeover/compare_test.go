@@ -19,7 +19,7 @@ func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 	s := newSite(t, settings...)
 	s.apache(debian, saslProvider)
 	f := s.fill(true, true)
-	f.guest.Abandon()
+	f.liveSession.Abandon()
 	require.NoError(s.T, s.Kill())
 	oldDir := filepath.Join(t.TempDir(), "old")
 	require.NoError(s.T, os.CopyFS(oldDir, os.DirFS(filepath.Join(s.dir, "data"))))

@@ -30,7 +30,7 @@ type cluster struct {
 
 func newCluster(t *testing.T, n int) *cluster {
 	t.Helper()
-	ports, err := servers.FreePorts(2 * n)
+	ports, err := servers.ReserveFreePorts(2 * n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,11 +49,11 @@ func newCluster(t *testing.T, n int) *cluster {
 	return c
 }
 
-// begin starts ZooKeeper or Troupe servers without waiting for them.
-func (c *cluster) begin(kind servers.Kind, which ...int) {
+// startWithoutWaiting starts ZooKeeper or Troupe servers without waiting for them.
+func (c *cluster) startWithoutWaiting(kind servers.Kind, which ...int) {
 	c.Helper()
 	for _, i := range which {
-		spec := servers.ServerSpec{Kind: kind, ListenOnly: true, JVMHeap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
+		spec := servers.ServerSpec{Kind: kind, WaitOnlyForPort: true, JVMHeap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
 		if kind == servers.Troupe {
 			spec.Binary, spec.Args = servertest.TroupeBinary(c.T), nil
 		} else {
@@ -116,8 +116,8 @@ func (c *cluster) has(server int, paths ...string) {
 	})
 }
 
-// never checks that servers do not serve for a while.
-func (c *cluster) never(why string, which ...int) {
+// wantNotServing checks that servers do not serve for a while.
+func (c *cluster) wantNotServing(why string, which ...int) {
 	c.Helper()
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		for _, i := range which {
@@ -140,8 +140,8 @@ func (c *cluster) each(cases map[string]func(*cluster)) {
 	whole := c.T
 	for name, run := range cases {
 		whole.Run(name, func(t *testing.T) {
-			c.as(t)
-			defer c.as(whole)
+			c.rebind(t)
+			defer c.rebind(whole)
 			for i, s := range c.sites {
 				data := filepath.Join(s.dir, "data")
 				require.NoError(s.T, errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(filepath.Join(kept, fmt.Sprint(i))))))
@@ -152,8 +152,8 @@ func (c *cluster) each(cases map[string]func(*cluster)) {
 	}
 }
 
-// as makes the servers report their failures to another test.
-func (c *cluster) as(t *testing.T) {
+// rebind makes the servers report their failures to another test.
+func (c *cluster) rebind(t *testing.T) {
 	c.T = t
 	for _, s := range c.sites {
 		s.T = t
@@ -167,7 +167,7 @@ func TestEnsemble_ImportServesNewestData(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
-	c.begin(servers.Apache, 0, 1, 2)
+	c.startWithoutWaiting(servers.Apache, 0, 1, 2)
 	c.serve(0, 1, 2)
 	c.put(0, "/all")
 	c.kill(0)
@@ -187,13 +187,13 @@ func TestEnsemble_ImportServesNewestData(t *testing.T) {
 func (c *cluster) inOrder(order []int, guest *client.Conn) {
 	c.Helper()
 	epoch := c.sites[1].epoch()
-	c.begin(servers.Troupe, order[0])
-	c.never("it is alone", order[0])
-	c.begin(servers.Troupe, order[1])
+	c.startWithoutWaiting(servers.Troupe, order[0])
+	c.wantNotServing("it is alone", order[0])
+	c.startWithoutWaiting(servers.Troupe, order[1])
 	c.serve(order[:2]...)
 	c.has(order[0], "/all", "/two")
 	c.put(order[1], "/new")
-	c.begin(servers.Troupe, order[2])
+	c.startWithoutWaiting(servers.Troupe, order[2])
 	c.serve(order[2])
 	for i := range c.sites {
 		c.has(i, "/all", "/two", "/new")
@@ -215,9 +215,9 @@ func (c *cluster) withoutData() {
 	c.Helper()
 	s := c.sites[2]
 	require.NoError(s.T, os.RemoveAll(filepath.Join(s.dir, "data/version-2")))
-	c.begin(servers.Troupe, 2, 0)
-	c.never("the newest data are at server 2", 0, 2)
-	c.begin(servers.Troupe, 1)
+	c.startWithoutWaiting(servers.Troupe, 2, 0)
+	c.wantNotServing("the newest data are at server 2", 0, 2)
+	c.startWithoutWaiting(servers.Troupe, 1)
 	c.serve(0, 1, 2)
 	for i := range c.sites {
 		c.has(i, "/all", "/two")
@@ -256,7 +256,7 @@ func TestEnsemble_ImportedServersAgreeOnUncommittedWrite(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
-	c.begin(servers.Apache, 0, 1, 2)
+	c.startWithoutWaiting(servers.Apache, 0, 1, 2)
 	c.serve(0, 1, 2)
 	c.put(0, "/all")
 	l := c.leader()
@@ -275,11 +275,11 @@ func TestEnsemble_ImportedServersAgreeOnUncommittedWrite(t *testing.T) {
 	if err := <-told; err == nil {
 		t.Fatal("the write was acknowledged without a quorum")
 	}
-	c.begin(servers.Troupe, others...)
+	c.startWithoutWaiting(servers.Troupe, others...)
 	c.serve(others...)
 	c.has(others[0], "/all")
 	c.put(others[0], "/new")
-	c.begin(servers.Troupe, l)
+	c.startWithoutWaiting(servers.Troupe, l)
 	c.serve(l)
 	c.has(l, "/all", "/new")
 	if there := c.exists(l, "/lost"); there != c.exists(others[0], "/lost") { // either outcome is valid, since a follower may have logged the write while it was being stopped
@@ -331,7 +331,7 @@ func TestEnsemble_EmptyServersGetDataThatOneServerImported(t *testing.T) {
 	for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {
 		cases[fmt.Sprint(order)] = func(c *cluster) {
 			for _, i := range order {
-				c.begin(servers.Troupe, i)
+				c.startWithoutWaiting(servers.Troupe, i)
 				time.Sleep(time.Second) // long enough for a wrong bootstrap to happen
 			}
 			c.serve(0, 1, 2)

@@ -30,9 +30,9 @@ func (s *site) export(to *site) string {
 	return string(out)
 }
 
-// rollsBack checks that ZooKeeper continues from Troupe's export with the same tree, the next zxid, its own earlier
+// checkRollback checks that ZooKeeper continues from Troupe's export with the same tree, the next zxid, its own earlier
 // sessions, and the sessions that Troupe created with ZooKeeper-compatible passwords.
-func (f *fixture) rollsBack(version string, id wire.SessionID) {
+func (f *fixture) checkRollback(version string, id wire.SessionID) {
 	f.Helper()
 	s, newer := f.site, version != "3.4.14"
 	s.put("/new")
@@ -58,7 +58,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	if _, err := again.Set(wait.WithTimeout(back.T, waitTimeout), "/begun", []byte("mine"), -1); err != nil || again.SessionID() != begun.SessionID() {
 		f.Errorf("write after the export: error %v, session %v; want session %v", err, again.SessionID(), begun.SessionID())
 	}
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		return
 	}
 	require.NoError(back.T, back.Kill())

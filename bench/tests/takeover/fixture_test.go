@@ -22,8 +22,8 @@ const saslProvider = "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.aut
 // fixture is the data that clients have written to a server.
 type fixture struct {
 	*site
-	guest *client.Session // a session that stays connected, and owns an ephemeral
-	next  string          // the name of the next sequential znode below /seq
+	liveSession *client.Session // a session that stays connected, and owns an ephemeral
+	next        string          // the name of the next sequential znode below /seq
 }
 
 // fill creates every kind of data that a server stores. The two flags say whether this ZooKeeper version supports
@@ -75,11 +75,11 @@ func (s *site) fill(containers, ttl bool) *fixture {
 	}
 	require.NoError(s.T, c.Close(wait.WithTimeout(s.T, waitTimeout)))
 	// While Apache's server starts, it may accept a connection and never answer it.
-	f.guest, err = client.Open(client.Options{Servers: []string{s.Addr}, SessionTimeout: time.Minute, ConnectTimeout: 3 * time.Second,
+	f.liveSession, err = client.Open(client.Options{Servers: []string{s.Addr}, SessionTimeout: time.Minute, ConnectTimeout: 3 * time.Second,
 		RetryPause: 20 * time.Millisecond}, nil)
 	require.NoError(s.T, err)
-	s.Cleanup(f.guest.Abandon)
-	_, err = f.guest.Create(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", []byte("mine"), wire.OpenACL, wire.ModeEphemeral)
+	s.Cleanup(f.liveSession.Abandon)
+	_, err = f.liveSession.Create(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", []byte("mine"), wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(s.T, err)
 	return f
 }
@@ -87,7 +87,7 @@ func (s *site) fill(containers, ttl bool) *fixture {
 // session returns the id of the fixture's long-lived session.
 func (f *fixture) session() wire.SessionID {
 	f.Helper()
-	conn, err := f.guest.Wait(wait.WithTimeout(f.T, waitTimeout))
+	conn, err := f.liveSession.Wait(wait.WithTimeout(f.T, waitTimeout))
 	require.NoError(f.T, err)
 	return conn.SessionID()
 }

@@ -88,7 +88,7 @@ type site struct {
 
 func newSite(t *testing.T, config ...string) *site {
 	t.Helper()
-	ports, err := servers.FreePorts(1)
+	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,8 +190,8 @@ func (s *site) dump() map[string]node {
 	return all
 }
 
-// same fails unless two dumps are equal.
-func (s *site) same(got, want map[string]node) {
+// wantSameTree fails unless two dumps are equal.
+func (s *site) wantSameTree(got, want map[string]node) {
 	s.Helper()
 	for path, w := range want {
 		if g, ok := got[path]; !ok {
@@ -207,8 +207,8 @@ func (s *site) same(got, want map[string]node) {
 	}
 }
 
-// sums returns the checksums of ZooKeeper's files.
-func (s *site) sums() map[string]string {
+// checksums returns the checksums of ZooKeeper's files.
+func (s *site) checksums() map[string]string {
 	s.Helper()
 	sums := make(map[string]string)
 	root := filepath.Join(s.dir, "data", "version-2")

@@ -28,7 +28,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 		{"3.4.14", false, false, true, false}, {"3.5.3-beta", true, true, false, false}, {"3.5.10", true, true, false, false},
 		{"3.6.4", true, true, false, false}, {debian, true, true, true, false}, {"3.9.6", true, true, true, true},
 	} {
-		if !v.often && !servertest.LongEnabled() {
+		if !v.often && !servertest.LongTestsEnabled() {
 			continue
 		}
 		t.Run(v.version, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 			was := s.dump()
 			id := f.session()
 			require.NoError(s.T, s.Kill())
-			files := s.sums()
+			files := s.checksums()
 			s.troupe()
 			f.checkImported(was, id)
 			note := filepath.Join(s.dir, "data", "version-2.is-old.txt")
@@ -51,11 +51,11 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 				t.Errorf("the notice was not written again at the next start: %v", err)
 			}
 			f.checkImported(s.dump(), id)
-			if now := s.sums(); !maps.Equal(files, now) {
+			if now := s.checksums(); !maps.Equal(files, now) {
 				t.Errorf("the old server's files have changed: %v, want %v", now, files)
 			}
 			if v.there {
-				f.rollsBack(v.version, id)
+				f.checkRollback(v.version, id)
 			}
 		})
 	}
@@ -64,8 +64,8 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 // checkImported checks that the server has the previous tree and sessions.
 func (f *fixture) checkImported(was map[string]node, id wire.SessionID) {
 	f.Helper()
-	f.same(f.dump(), was)
-	if _, err := f.guest.Set(wait.WithTimeout(f.T, waitTimeout), "/ephemeral", []byte("still mine"), -1); err != nil || f.session() != id {
+	f.wantSameTree(f.dump(), was)
+	if _, err := f.liveSession.Set(wait.WithTimeout(f.T, waitTimeout), "/ephemeral", []byte("still mine"), -1); err != nil || f.session() != id {
 		f.Errorf("want the imported session %v resumed; got error %v and session %v", id, err, f.session())
 	}
 	c := f.dial(client.Options{})

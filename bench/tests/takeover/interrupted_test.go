@@ -22,7 +22,7 @@ import (
 func TestTakeover_ReportsCorrectOutcomeAfterSIGINT(t *testing.T) {
 	t.Parallel()
 	moments := []time.Duration{30}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		moments = []time.Duration{0, 50, 100, 200, 400}
 	}
 	for _, after := range moments {
@@ -34,7 +34,7 @@ func interrupt(t *testing.T, after time.Duration) {
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	cmd := exec.CommandContext(t.Context(), servertest.TroupeBinary(t), "takeover", filepath.Join(h.sites[0].dir, "zoo.cfg"), "--reconfigure")
 	var errs bytes.Buffer

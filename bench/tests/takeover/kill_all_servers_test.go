@@ -18,7 +18,7 @@ import (
 func TestTakeover_SurvivesKillOfAllNewServers(t *testing.T) {
 	t.Parallel()
 	size, moments := 1, []time.Duration{20}
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		size, moments = 3, []time.Duration{0, 10, 15, 20, 25, 30, 60}
 	}
 	for _, after := range moments {
@@ -34,7 +34,7 @@ func killAll(t *testing.T, size int, after time.Duration) {
 	o := newOldEnsemble(t, "3.9.6", size)
 	o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	h.put(0, "/before")
 	asked := make(chan error, 1)
@@ -56,7 +56,7 @@ func killAll(t *testing.T, size int, after time.Duration) {
 	for _, s := range h.sites {
 		<-s.Exited()
 	}
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	<-asked // wait for the takeover command to exit
 	out, first := h.result(0)

@@ -44,7 +44,7 @@ func killDuring(t *testing.T, reconfigure bool, who killed, after time.Duration)
 	o := newOldEnsemble(t, "3.9.6", 3)
 	leader := o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	l := newLoad(t, "", 4, h.addresses())
 	args := []string{"--reconfigure"}
@@ -52,14 +52,14 @@ func killDuring(t *testing.T, reconfigure bool, who killed, after time.Duration)
 		args = []string{"--closed", strings.Join(o.addresses(2), ",")}
 		for i := range o.running {
 			if i != leader {
-				o.shut(i)
+				o.closeClientPort(i)
 			}
 		}
-		o.shut(leader)
+		o.closeClientPort(leader)
 		leader = o.leads()
 		h.serve(0, 1, 2)
 	}
-	l.writes()
+	l.awaitProgress()
 	struck := make(chan struct{})
 	time.AfterFunc(after, func() {
 		defer close(struck)
@@ -78,9 +78,9 @@ func killDuring(t *testing.T, reconfigure bool, who killed, after time.Duration)
 	case oldLeader:
 		o.start(leader, reconfigure)
 	case asked:
-		h.begin(servers.Troupe, 0)
+		h.startWithoutWaiting(servers.Troupe, 0)
 	case another:
-		h.begin(servers.Troupe, 1)
+		h.startWithoutWaiting(servers.Troupe, 1)
 	}
 	for end := time.Now().Add(waitTimeout); err != nil && !h.leads(); time.Sleep(500 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -93,7 +93,7 @@ func killDuring(t *testing.T, reconfigure bool, who killed, after time.Duration)
 	for i := range o.running {
 		o.kill(i)
 	}
-	l.writes()
+	l.awaitProgress()
 	l.verify(h.addresses()[2])
 }
 

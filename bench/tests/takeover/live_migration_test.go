@@ -32,7 +32,7 @@ type oldEnsemble struct {
 
 func newOldEnsemble(t *testing.T, version string, size int) *oldEnsemble {
 	t.Helper()
-	ports, err := servers.FreePorts(3 * size)
+	ports, err := servers.ReserveFreePorts(3 * size)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,8 +107,8 @@ func (o *oldEnsemble) broadcasts(i int) int {
 	return strings.Count(string(out), "- broadcast")
 }
 
-// shut restarts a server without its client port, and waits until it is back.
-func (o *oldEnsemble) shut(i int) {
+// closeClientPort restarts a server without its client port, and waits until it is back.
+func (o *oldEnsemble) closeClientPort(i int) {
 	o.Helper()
 	o.restart(i, false)
 }
@@ -220,7 +220,7 @@ func TestTakeover_MigratesLiveByClosedClientPorts(t *testing.T) {
 	o := newOldEnsemble(t, "3.9.6", 3)
 	leader := o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	l := newLoad(t, "", 6, append(o.addresses(2), h.addresses()...))
 	closed := []string{"--closed", strings.Join(o.addresses(2), ",")}
@@ -230,21 +230,21 @@ func TestTakeover_MigratesLiveByClosedClientPorts(t *testing.T) {
 	others := startThirdPartyClients(t, o, append(o.addresses(2), h.addresses()...))
 	for i := range o.running {
 		if i != leader {
-			o.shut(i)
+			o.closeClientPort(i)
 		}
 	}
-	o.shut(leader)
+	o.closeClientPort(leader)
 	h.serve(0, 1, 2)
-	l.writes() // wait for writes, so that the stall from the old leader's restart is not counted as part of the cutover
-	t.Logf("the longest pause while the old client ports were closed: %v", l.pauses())
+	l.awaitProgress() // wait for writes, so that the stall from the old leader's restart is not counted as part of the cutover
+	t.Logf("the longest pause while the old client ports were closed: %v", l.longestStall())
 	if out, err := h.takeOver(0, "--closed", strings.Join(o.addresses(2)[1:], ",")); err == nil || !strings.Contains(out, "has 3 servers") {
 		t.Errorf("takeover with one old server missing from --closed = %v, want a refusal", err)
 	}
 	if _, err := h.takeOver(0, closed...); err != nil {
 		t.Fatal(err)
 	}
-	l.writes()
-	t.Logf("the longest pause at the cut: %v", l.pauses())
+	l.awaitProgress()
+	t.Logf("the longest pause at the cut: %v", l.longestStall())
 	for i := range o.running {
 		o.kill(i)
 	}
@@ -257,35 +257,35 @@ func TestTakeover_MigratesLiveByClosedClientPorts(t *testing.T) {
 func TestTakeover_MigratesLiveByReconfiguringOldEnsemble(t *testing.T) {
 	t.Parallel()
 	size := 1
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		size = 3
 	}
 	o := newOldEnsemble(t, "3.9.6", size)
 	o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	all := append(o.addresses(2), h.addresses()...)
 	atOld, here := newLoad(t, "old", 4, all), newLoad(t, "new", 4, h.addresses())
 	var others []thirdPartyClient
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		others = startThirdPartyClients(t, o, all)
 	}
-	atOld.writes()
-	here.writes()
-	atOld.pauses()
-	here.pauses()
+	atOld.awaitProgress()
+	here.awaitProgress()
+	atOld.longestStall()
+	here.longestStall()
 	if _, err := h.takeOver(0, "--reconfigure"); err != nil {
 		t.Fatal(err)
 	}
-	atOld.writes()
-	here.writes()
-	t.Logf("the longest pause of clients at the old servers: %v, at the new ones: %v", atOld.pauses(), here.pauses())
+	atOld.awaitProgress()
+	here.awaitProgress()
+	t.Logf("the longest pause of clients at the old servers: %v, at the new ones: %v", atOld.longestStall(), here.longestStall())
 	for i := range o.running {
 		o.kill(i)
 	}
-	atOld.writes()
-	here.writes()
+	atOld.awaitProgress()
+	here.awaitProgress()
 	if others != nil {
 		checkThirdPartyClients(t, others, h.addresses())
 	}
@@ -296,13 +296,13 @@ func TestTakeover_MigratesLiveByReconfiguringOldEnsemble(t *testing.T) {
 // TestTakeover_SurvivesSnapshotDuringRejoin: while a new server rejoins the old leader as a follower, so much is
 // written that it needs another snapshot. The takeover still completes.
 func TestTakeover_SurvivesSnapshotDuringRejoin(t *testing.T) {
-	if !servertest.LongEnabled() {
+	if !servertest.LongTestsEnabled() {
 		t.Skip("TROUPE_LONG=1 writes more than the old leader keeps for those who come back")
 	}
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
 	h := startNewServers(o, 3)
-	h.begin(servers.Troupe, 0, 1, 2)
+	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
 	ctx, stop := context.WithCancel(t.Context())
 	var writers sync.WaitGroup

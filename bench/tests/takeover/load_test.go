@@ -126,8 +126,8 @@ func (l *load) verify(addr string) {
 	}
 }
 
-// pauses returns the longest client stall since the last call.
-func (l *load) pauses() (longest time.Duration) {
+// longestStall returns the longest client stall since the last call.
+func (l *load) longestStall() (longest time.Duration) {
 	from := l.since
 	l.since = time.Now()
 	for _, a := range l.writers.RequestLogs() {
@@ -136,8 +136,8 @@ func (l *load) pauses() (longest time.Duration) {
 	return longest
 }
 
-// writes waits until each client has one more acknowledged write, and some client has acquired the lock.
-func (l *load) writes() {
+// awaitProgress waits until each client has one more acknowledged write, and some client has acquired the lock.
+func (l *load) awaitProgress() {
 	l.Helper()
 	rounds := l.rounds.Load()
 	l.await(func(ctx context.Context) error { return l.writers.AwaitWritesPerWriter(ctx, 1) })

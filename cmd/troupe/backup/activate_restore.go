@@ -32,8 +32,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// ActivationInProgress reports whether a restore has committed and not yet finished its renames.
-func ActivationInProgress(cfg *config.Config) bool { return exists(switchPath(cfg)) }
+// RestoreActivationPending reports whether a restore has committed and not yet finished its renames.
+func RestoreActivationPending(cfg *config.Config) bool { return exists(switchPath(cfg)) }
 
 // switchToStaged replaces the server's data with the staged data. It moves the previous data aside by appending suffix
 // to the directory names, and returns the new paths. If the first rename fails, nothing has changed.
@@ -42,17 +42,17 @@ func switchToStaged(cfg *config.Config, suffix string) (aside []string, err erro
 	if err := durable.WriteFile(switchPath(cfg), []byte(suffix), 0o600); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(switchPath(cfg)))
 	}
-	aside, err = FinishActivation(cfg)
+	aside, err = FinishRestoreActivation(cfg)
 	if err != nil && len(aside) == 0 && exists(filepath.Join(dirs[0], staging, "troupe")) {
 		return nil, errors.Join(errors.Unwrap(err), endSwitch(cfg))
 	}
 	return aside, err
 }
 
-// FinishActivation completes an interrupted switch to restored data, if there is one, and returns the directories with the
+// FinishRestoreActivation completes an interrupted switch to restored data, if there is one, and returns the directories with the
 // previous data. After an error no server may start. The caller holds the lock on the data directories.
-func FinishActivation(cfg *config.Config) (aside []string, err error) {
-	if !ActivationInProgress(cfg) {
+func FinishRestoreActivation(cfg *config.Config) (aside []string, err error) {
+	if !RestoreActivationPending(cfg) {
 		return nil, nil
 	}
 	suffix, err := os.ReadFile(switchPath(cfg))
@@ -101,10 +101,10 @@ func endSwitch(cfg *config.Config) error {
 	return errors.Join(os.Remove(switchPath(cfg)), durable.SyncDir(filepath.Dir(switchPath(cfg))))
 }
 
-// RemoveStaging removes the files of a restore that was killed before its commit point. The caller holds the lock on
+// RemoveStagedRestore removes the files of a restore that was killed before its commit point. The caller holds the lock on
 // the data directories.
-func RemoveStaging(cfg *config.Config) error {
-	if ActivationInProgress(cfg) {
+func RemoveStagedRestore(cfg *config.Config) error {
+	if RestoreActivationPending(cfg) {
 		return nil
 	}
 	return errors.Join(os.RemoveAll(filepath.Join(cfg.DataDir, staging)), os.RemoveAll(filepath.Join(cfg.DataLogDir, staging)))

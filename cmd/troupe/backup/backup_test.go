@@ -39,8 +39,8 @@ func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 					got = append(got, path)
 				}
 			}
-			if strings.Join(got, " ") != want || r.Zxid != wire.Zxid(z) || r.NewestSeenZxid != wire.Zxid(m.Zxid) {
-				t.Errorf("%s restored to %v: got znodes %q, zxid %v, newest seen zxid %v; want %q, %v, %v", dir, z, got, r.Zxid, r.NewestSeenZxid, want, z, m.Zxid)
+			if strings.Join(got, " ") != want || r.Zxid != wire.Zxid(z) || r.MaxClientSeenZxid != wire.Zxid(m.Zxid) {
+				t.Errorf("%s restored to %v: got znodes %q, zxid %v, newest seen zxid %v; want %q, %v, %v", dir, z, got, r.Zxid, r.MaxClientSeenZxid, want, z, m.Zxid)
 			}
 		}
 	}

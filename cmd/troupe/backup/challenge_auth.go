@@ -51,5 +51,5 @@ func (s *source) response() string {
 		return s.auth
 	}
 	with := secretsOf(s.cfg)[s.secretsTried-1]
-	return challenge.Respond(s.nonce, int64(s.cfg.ReportedID()), with.user, with.key).String()
+	return challenge.NewResponse(s.nonce, int64(s.cfg.ReportedID()), with.user, with.key).String()
 }

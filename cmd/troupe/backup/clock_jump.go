@@ -31,19 +31,19 @@ type timeSearch struct {
 	until int64
 	kept  point // the last transaction up to the target time; zxid 0 if there is none
 
-	begun, end point // first and last transaction of the run that is later than the target time; zxid 0 if there is none
-	up         int64 // how far the clock advanced just before the first transaction that is later than the target time
-	back, last point // first and last transaction of the run whose timestamps fall back before the target time
+	begun, end  point // first and last transaction of the run that is later than the target time; zxid 0 if there is none
+	forwardJump int64 // how far the clock advanced just before the first transaction that is later than the target time
+	back, last  point // first and last transaction of the run whose timestamps fall back before the target time
 
 	jump ClockJump // the largest jump seen
 }
 
 // ClockJump is a run of transactions whose timestamps are wrong because the leader's clock jumped.
 type ClockJump struct {
-	First, Last   wire.Zxid
-	Time          time.Time // timestamp of the last transaction
-	ClockWasAhead bool      // the clock was ahead; otherwise it was behind
-	by            int64     // size of the jump, in milliseconds
+	FirstZxid, LastZxid wire.Zxid
+	LastTxnTime         time.Time // timestamp of the last transaction
+	ClockWasAhead       bool      // the clock was ahead; otherwise it was behind
+	jumpMillis          int64     // size of the jump, in milliseconds
 }
 
 // String describes the jump, and what it means for the restored state.
@@ -53,7 +53,7 @@ func (j *ClockJump) String() string {
 		than, are = "later than those after them", "in the restored state"
 	}
 	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have times such as %s, %s. They are %s; --zxid restores the state after any other transaction",
-		j.First, j.Last, form(j.Time), than, are)
+		j.FirstZxid, j.LastZxid, form(j.LastTxnTime), than, are)
 }
 
 // begin starts the search at a snapshot whose last transaction is p. The second argument is how many milliseconds p's
@@ -63,7 +63,7 @@ func (c *timeSearch) begin(p point, ahead int64) {
 		c.kept = p
 		return
 	}
-	c.begun, c.end, c.up = p, p, max(ahead, 0)
+	c.begun, c.end, c.forwardJump = p, p, max(ahead, 0)
 }
 
 // add passes the next transaction in zxid order to the search.
@@ -76,10 +76,10 @@ func (c *timeSearch) add(p point) {
 	case !later:
 		c.last = p
 	case c.end.zxid == 0:
-		c.begun, c.end, c.up = p, p, p.time-c.kept.time
+		c.begun, c.end, c.forwardJump = p, p, p.time-c.kept.time
 	default:
 		if c.settle(p.time); c.end.zxid == 0 {
-			c.begun, c.up = p, p.time-c.kept.time
+			c.begun, c.forwardJump = p, p.time-c.kept.time
 		}
 		c.end = p
 	}
@@ -92,7 +92,7 @@ func (c *timeSearch) settle(next int64) {
 		return
 	}
 	down := c.end.time - c.back.time
-	if next-c.last.time >= down/2 && c.up < down/2 {
+	if next-c.last.time >= down/2 && c.forwardJump < down/2 {
 		c.note(c.back, c.last, false, down)
 	} else {
 		c.note(c.begun, c.end, true, down)
@@ -102,7 +102,7 @@ func (c *timeSearch) settle(next int64) {
 }
 
 func (c *timeSearch) note(first, last point, ahead bool, by int64) {
-	if by > max(c.jump.by, toleratedJump) {
+	if by > max(c.jump.jumpMillis, toleratedJump) {
 		c.jump = ClockJump{wire.Zxid(first.zxid), wire.Zxid(last.zxid), time.UnixMilli(last.time), ahead, by}
 	}
 }
@@ -115,7 +115,7 @@ func (c *timeSearch) finish(next int64) (later bool) {
 		return false
 	}
 	down := c.end.time - next
-	if c.until >= next+maxClockSkew.Milliseconds() || c.until >= next && down > maxClockSkew.Milliseconds() && c.up >= down/2 {
+	if c.until >= next+maxClockSkew.Milliseconds() || c.until >= next && down > maxClockSkew.Milliseconds() && c.forwardJump >= down/2 {
 		c.note(c.begun, c.end, true, down)
 		c.kept, c.end = c.end, point{}
 		return false

@@ -49,8 +49,8 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 			}
 		}
 		later, jump := f.finish(c.next*60_000), ""
-		if f.jump.by > 0 {
-			jump = fmt.Sprintf("%v-%v %s", f.jump.First, f.jump.Last, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
+		if f.jump.jumpMillis > 0 {
+			jump = fmt.Sprintf("%v-%v %s", f.jump.FirstZxid, f.jump.LastZxid, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
 		}
 		if f.kept.zxid != c.want || later != c.later || jump != c.jump {
 			t.Errorf("%s: got zxid %v, later %t, jump %q; want %v, %t, %q", name, f.kept.zxid, later, jump, c.want, c.later, c.jump)

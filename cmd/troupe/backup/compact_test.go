@@ -90,8 +90,8 @@ func TestCompaction_DamagedLogFileIsReportedAndForcesNewSnapshot(t *testing.T) {
 	if _, err := m.compact(dir); err == nil || !strings.Contains(err.Error(), name) {
 		t.Errorf("merge: got %v, want damage in %s", err, name)
 	}
-	r, err := (&Store{storage: dir}).List()
-	if err != nil || len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, name) || m.checkSizes(dir, m.Zxid) == nil {
+	r, err := (&Store{storage: dir}).ListRanges()
+	if err != nil || len(r.DamagedFiles) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, name) || m.checkSizes(dir, m.Zxid) == nil {
 		t.Errorf("list = %+v, %v, want a gap by %s", r, err, name)
 	}
 }
@@ -111,9 +111,9 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		switch {
 		case err != nil:
 			t.Errorf("%q: %v", want, err)
-		case want == "" && (len(r.Damage)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.Ranges[0].To.Zxid != 12):
+		case want == "" && (len(r.DamagedFiles)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.RestorableRanges[0].To.Zxid != 12):
 			t.Errorf("intact backup: got %+v, %+v; want no damage, no gap, 3 transactions and 2 files without a digest", r, r.Replay)
-		case want != "" && (len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.Ranges[0].To.Zxid != 9):
+		case want != "" && (len(r.DamagedFiles) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.RestorableRanges[0].To.Zxid != 9):
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
 		}
 	}
@@ -121,7 +121,7 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 
 func TestReport_ListsGapsBetweenRestorableRanges(t *testing.T) {
 	r := gapped().report(directory("d"), nil)
-	if len(r.Ranges) != 2 || r.Ranges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 || r.Gaps[0].From != r.Ranges[0].To || r.Gaps[0].To != r.Ranges[1].From {
+	if len(r.RestorableRanges) != 2 || r.RestorableRanges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 || r.Gaps[0].From != r.RestorableRanges[0].To || r.Gaps[0].To != r.RestorableRanges[1].From {
 		t.Errorf("got %+v, want two ranges and the gap between 0x20 and 0x40", r)
 	}
 }

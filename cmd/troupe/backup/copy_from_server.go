@@ -85,7 +85,7 @@ func (t *run) addSnapshot(s SnapshotFile, mark *TxnID) {
 	if mark != nil {
 		s.LastTxnMillis = mark.Time
 	}
-	if t.fresh = mark; len(t.m.Snapshots) == 0 {
+	if t.snapshotTxn = mark; len(t.m.Snapshots) == 0 {
 		t.m.LastTxn = mark
 	}
 	if t.m.Time.Before(s.Time) {
@@ -153,9 +153,9 @@ func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 		if err := t.tryEachServer(ctx, t.copySnapshot); err != nil {
 			return err
 		}
-		t.done.GapReason = fmt.Sprintf("%v, so some earlier states cannot be restored", torn)
+		t.done.LogGapReason = fmt.Sprintf("%v, so some earlier states cannot be restored", torn)
 		if mark == nil { // the backup has no known last transaction to continue from, and the new snapshot already has the new ones
-			t.m.LastTxn = t.fresh
+			t.m.LastTxn = t.snapshotTxn
 			return nil
 		}
 	}
@@ -209,7 +209,7 @@ func (t *run) storeLog(c *logReader, upto Zxid) error {
 	}
 	c.log.FileEntry = piece
 	t.m.LastTxn, t.m.Logs = &c.mark, append(t.m.Logs, c.log)
-	t.done.Records, t.done.Bytes = c.records, t.done.Bytes+piece.Bytes
+	t.done.AddedTransactions, t.done.Bytes = c.records, t.done.Bytes+piece.Bytes
 	return nil
 }
 
@@ -278,7 +278,7 @@ func (m *Manifest) hasTxn(dir storage, id TxnID) (found bool, err error) {
 	}
 	err = m.Logs[i].each(dir, wire.Zxid(id.Zxid)-1, func(r *schema.Record) error {
 		found = id == TxnID{Zxid(r.Zxid), r.Time}
-		return errEnough
+		return errStopReading
 	})
 	if errors.Is(err, errDamaged) {
 		return false, nil
@@ -316,9 +316,9 @@ type logReader struct {
 	rest    []byte // the part of the last record that Read has not returned yet
 }
 
-// otherHistory explains a gap in the backup when a server's WAL reaches back far enough, but has diverged from the
+// divergedHistory explains a gap in the backup when a server's WAL reaches back far enough, but has diverged from the
 // backup.
-const otherHistory = "the ensemble does not have the last transactions of this backup: it was restored to a time before them"
+const divergedHistory = "the ensemble does not have the last transactions of this backup: it was restored to a time before them"
 
 // skipKnown skips the transactions that the backup already has. It fails if the server's WAL does not start with the
 // expected transaction, or lacks the backup's last transaction.
@@ -330,7 +330,7 @@ func (c *logReader) skipKnown() error {
 			return err
 		}
 		if err != nil || r.Zxid > known || c.at == 0 && c.mark != (TxnID{Zxid(r.Zxid), r.Time}) {
-			return &logGapError{otherHistory}
+			return &logGapError{divergedHistory}
 		}
 		if c.at = r.Zxid; r.Time > 0 {
 			c.mark = TxnID{Zxid(r.Zxid), r.Time}

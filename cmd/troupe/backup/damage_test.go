@@ -83,10 +83,10 @@ func TestTake_TruncatedBackupFileForcesNewSnapshot(t *testing.T) {
 				t.Fatal(err)
 			}
 			done, err := TakeBackup(t.Context(), cfg, Options{Destination: dir})
-			if err != nil || !done.CopiedSnapshot || !strings.HasPrefix(done.GapReason, name+" "+what) {
+			if err != nil || !done.CopiedSnapshot || !strings.HasPrefix(done.LogGapReason, name+" "+what) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
-			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.GapReason != "" {
+			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.LogGapReason != "" {
 				t.Errorf("the following backup: got %+v, %v; want an incremental one without a gap", done, err)
 			}
 			m, err := read(directory(dir))
@@ -112,7 +112,7 @@ func TestTake_ReplacesDamagedSnapshotAfterServerPurgedItsLog(t *testing.T) {
 				t.Fatal(err)
 			}
 			done, err := TakeBackup(t.Context(), cfg, Options{Destination: dir})
-			if err != nil || !done.CopiedSnapshot || !strings.Contains(done.GapReason, name) {
+			if err != nil || !done.CopiedSnapshot || !strings.Contains(done.LogGapReason, name) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
 			if m, err = read(directory(dir)); err != nil {
@@ -133,7 +133,7 @@ func TestRestore_WarnsAboutUnneededDamagedFile(t *testing.T) {
 	}
 	at := t.TempDir()
 	done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{Zxid: 9}, false, zerolog.Nop())
-	if err != nil || done.Damage == nil || !strings.Contains(done.Damage.Error(), m.Logs[0].File) {
+	if err != nil || done.DamagedFileErr == nil || !strings.Contains(done.DamagedFileErr.Error(), m.Logs[0].File) {
 		t.Errorf("got %+v, %v, want a restore that names the damaged log", done, err)
 	}
 	if _, err = Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{}, true, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is damaged") {
@@ -153,7 +153,7 @@ func TestRestore_FallsBackToEarlierSnapshot(t *testing.T) {
 		}
 		at := t.TempDir()
 		done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{}, false, zerolog.Nop())
-		if err != nil || done.Zxid != 12 || done.Damage == nil || !strings.Contains(done.Damage.Error(), "version-2/snapshot.c") {
+		if err != nil || done.Zxid != 12 || done.DamagedFileErr == nil || !strings.Contains(done.DamagedFileErr.Error(), "version-2/snapshot.c") {
 			t.Errorf("got %+v, %v, want a restore to zxid 12 that names the damaged snapshot", done, err)
 		}
 	}
@@ -188,7 +188,7 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 		})
 		got := ""
 		for _, g := range gaps {
-			if got += g.After + "-" + g.Before; !strings.Contains(g.Reason, c.harm) {
+			if got += g.AfterZxid + "-" + g.BeforeZxid; !strings.Contains(g.Reason, c.harm) {
 				t.Errorf("%+v: gap = %+v, want it to name the damaged file", c, g)
 			}
 		}

@@ -1,5 +1,5 @@
 // Package backup copies the data of a running ensemble to a directory or an S3 bucket (TakeBackup, Scheduler), and reads such a backup:
-// to make a server's data directory (Restore), to restore a subtree (Extract), or to check it (List, Verify).
+// to make a server's data directory (Restore), to restore a subtree (ExtractSubtree), or to check it (ListRanges, Verify).
 //
 // A backup has these files:
 //

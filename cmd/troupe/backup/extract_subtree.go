@@ -26,7 +26,7 @@ type SubtreeSelection struct {
 	Target      RecoveryTarget
 	Path        string
 	RestorePath string // the destination path; equal to Path for a restore in place
-	// ChangedSince, if not 0, makes Extract fill in ExtractedSubtree.ChangedPaths.
+	// ChangedSince, if not 0, makes ExtractSubtree fill in ExtractedSubtree.ChangedPaths.
 	ChangedSince wire.Zxid
 }
 
@@ -34,13 +34,13 @@ type SubtreeSelection struct {
 type ExtractedSubtree struct {
 	// Nodes have their paths below SubtreeSelection.RestorePath. Their versions and sequence counters are raised past
 	// all values that the znodes have had since the recovery target.
-	Nodes            []subtree.Node
-	Zxid             wire.Zxid
-	Time             time.Time // time of the last transaction
-	EndsBeforeTarget bool      // the requested time is after the last known transaction
-	ClockJump        *ClockJump
-	// Gaps describes the parts of the log after the recovery target that were not available.
-	Gaps []string
+	Nodes                  []subtree.Node
+	Zxid                   wire.Zxid
+	Time                   time.Time // time of the last transaction
+	BackupEndsBeforeTarget bool      // the requested time is after the last known transaction
+	ClockJump              *ClockJump
+	// LogGaps describes the parts of the log after the recovery target that were not available.
+	LogGaps []string
 	// ChangedPaths has the paths that were created or deleted, or whose ACL was set, after
 	// SubtreeSelection.ChangedSince.
 	ChangedPaths map[string]bool
@@ -56,9 +56,9 @@ type extraction struct {
 	index   map[string]int                 // index into Nodes, by source and destination path; nil until capture
 }
 
-// Extract reads a subtree from a backup. If cfg is not nil, Extract continues with the WAL of cfg's running ensemble,
+// ExtractSubtree reads a subtree from a backup. If cfg is not nil, ExtractSubtree continues with the WAL of cfg's running ensemble,
 // so the recovery target may lie after the end of the backup.
-func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Config, o Options) (*ExtractedSubtree, error) {
+func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *config.Config, o Options) (*ExtractedSubtree, error) {
 	defer s.Progress.Stop()
 	m, err := read(s)
 	if err != nil {
@@ -85,12 +85,12 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 		return nil, errors.Join(fmt.Errorf("%v is not in the backup, which ends at %v, nor in the servers' log", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
-		x.EndsBeforeTarget = moment.late && unread != nil
+		x.BackupEndsBeforeTarget = moment.late && unread != nil
 		x.capture()
 	}
 	if len(x.Nodes) == 0 {
 		return nil, fmt.Errorf("%w: %s did not exist at zxid %v, of %s. 'troupe log' shows when it was deleted; select an earlier state with --zxid or --time",
-			wire.NoNode, subtree.Printable(q.Path), x.Zxid, form(x.Time))
+			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, form(x.Time))
 	}
 	if unread != nil {
 		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
@@ -152,7 +152,7 @@ func (x *extraction) step(r *schema.Record) error {
 		}
 		raise(&x.Nodes[i], c.Node)
 		if x.ChangedSince != 0 && r.Zxid > x.ChangedSince {
-			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.Remove || was == nil || was.Aversion != c.Node.Aversion {
+			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.ChangeDelete || was == nil || was.Aversion != c.Node.Aversion {
 				x.ChangedPaths[c.Path] = true
 			}
 		}
@@ -163,7 +163,7 @@ func (x *extraction) step(r *schema.Record) error {
 
 // raise raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
 func raise(n *subtree.Node, z *schema.Znode) {
-	n.Version, n.Aversion, n.NextSequence = znode.MaxCounter(n.Version, z.Version+1), znode.MaxCounter(n.Aversion, z.Aversion+1), znode.MaxCounter(n.NextSequence, z.ChildrenCreated)
+	n.Version, n.Aversion, n.NextSequence = znode.MaxVersionCounter(n.Version, z.Version+1), znode.MaxVersionCounter(n.Aversion, z.Aversion+1), znode.MaxVersionCounter(n.NextSequence, z.ChildrenCreated)
 }
 
 // capture copies the selected subtree from x.tree into x.Nodes. For a restore in place it includes the ancestors, which
@@ -175,9 +175,9 @@ func (x *extraction) capture() {
 	}
 	add := func(path, to string, ancestor bool) {
 		z, _ := x.tree.Lookup(path)
-		n := subtree.Node{Path: to, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, IsAncestor: ancestor}
+		n := subtree.Node{Path: to, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, IsAboveSubtree: ancestor}
 		if z.Kind == wire.TTL {
-			n.TTL = z.Owner
+			n.TTL = z.OwnerOrTTL
 		}
 		if raise(&n, z); to == path {
 			n.Czxid = z.Czxid
@@ -196,7 +196,7 @@ func (x *extraction) capture() {
 		add(path, subtree.Rebase(path, x.Path, x.RestorePath), false)
 		names, _ := x.tree.Children(path)
 		for _, name := range names {
-			if child := subtree.ChildPath(path, name); !subtree.IsReserved(child) {
+			if child := subtree.ChildPath(path, name); !subtree.IsSystemPath(child) {
 				stack = append(stack, child)
 			}
 		}
@@ -206,7 +206,7 @@ func (x *extraction) capture() {
 // gap records a gap in the log, and raises the nodes' counters to cover the missing transactions. The first argument is
 // the tree at the end of the gap, or nil if that is unknown.
 func (x *extraction) gap(after *znode.Tree, what string) {
-	x.Gaps = append(x.Gaps, what)
+	x.LogGaps = append(x.LogGaps, what)
 	for i := range x.Nodes {
 		n := &x.Nodes[i]
 		var z *schema.Znode

@@ -53,8 +53,8 @@ type Manifest struct {
 	// LastTxn is the transaction that the next log must start with; nil if its timestamp is unknown.
 	LastTxn *TxnID `json:"mark,omitempty"`
 
-	version string // the storage's version (ETag) of this manifest, for storage.publish
-	unread  error  // set if a restore fell back from a damaged snapshot to an earlier one
+	version     string // the storage's version (ETag) of this manifest, for storage.publish
+	fallbackErr error  // set if a restore fell back from a damaged snapshot to an earlier one
 }
 
 // FileEntry is the name, size and checksum of a file in a backup.

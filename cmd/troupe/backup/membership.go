@@ -20,8 +20,8 @@ type MembershipDiff struct {
 // or the backup. A server without data may be a new machine, so its zoo.cfg wins if that lists servers which the
 // ensemble did not have.
 func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipDiff, err error) {
-	if p.version > t.MembershipVersion || p.version != 0 && disjoint(p.servers, t.Membership) {
-		t.Membership, t.MembershipVersion = p.servers, p.version
+	if p.version > t.MembershipVersion || p.version != 0 && disjoint(p.membership, t.Membership) {
+		t.Membership, t.MembershipVersion = p.membership, p.version
 	}
 	if t.Membership == "" || !p.cfg.Ensemble() {
 		return s, nil

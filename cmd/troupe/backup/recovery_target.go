@@ -100,7 +100,7 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 		begin, c := s.newest(), timeSearch{until: t.UnixMilli()}
 		c.begin(point{s.Zxid, begin.UnixMilli()}, begin.Sub(s.Time).Milliseconds())
 		later := true
-		if c.kept.zxid != 0 || c.up > 0 {
+		if c.kept.zxid != 0 || c.forwardJump > 0 {
 			if later, err = m.search(dir, s, &c); err != nil {
 				return f, err
 			}
@@ -111,7 +111,7 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 		case c.kept.zxid == 0:
 			return f, fmt.Errorf("the backup has no state between %s and %s: the log was purged before it was copied", form(all[i-1].until), form(begin))
 		}
-		if f.zxid = c.kept.zxid; c.jump.by > 0 {
+		if f.zxid = c.kept.zxid; c.jump.jumpMillis > 0 {
 			f.jump = &c.jump
 		}
 		if later || !t.After(s.until) {

@@ -9,17 +9,17 @@ import (
 	"troupe/wire/schema"
 )
 
-// Gap is a range of zxids that a backup lacks or cannot read.
-type Gap struct {
-	After  string `json:"after"`
-	Before string `json:"before"`
-	Reason string `json:"why,omitempty"` // the damage that caused the gap; "" if this part of the log was never copied
+// LogGap is a range of zxids that a backup lacks or cannot read.
+type LogGap struct {
+	AfterZxid  string `json:"after"`
+	BeforeZxid string `json:"before"`
+	Reason     string `json:"why,omitempty"` // the damage that caused the gap; "" if this part of the log was never copied
 }
 
 // Replay passes every transaction of the backup to the callback, in order, together with the tree as it was before. The
 // callback must apply the transaction to the tree. After a gap or a damaged file, Replay continues with the next
 // snapshot.
-func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, err error) {
+func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGap, err error) {
 	m, err := read(s)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 	var harm error            // error of the most recent damaged file
 	at := m.Snapshots[0].Zxid // zxid up to which transactions have been replayed
 	gap := func(before Zxid) {
-		g := Gap{After: at.String(), Before: before.String()}
+		g := LogGap{AfterZxid: at.String(), BeforeZxid: before.String()}
 		if harm != nil {
 			g.Reason, harm = harm.Error(), nil
 		}

@@ -21,15 +21,15 @@ import (
 
 // RestoreResult describes what Restore has done.
 type RestoreResult struct {
-	Zxid  wire.Zxid
-	Time  time.Time // time of the last transaction or, if that is unknown, of the snapshot
-	Nodes int
-	// EndsBeforeTarget means that the backup ends before the requested time.
-	EndsBeforeTarget bool
-	// MovedAside lists the directories to which the server's previous data were moved.
-	MovedAside []string
-	// Damage names a damaged backup file that this state did not need; nil if there is none.
-	Damage error
+	Zxid   wire.Zxid
+	Time   time.Time // time of the last transaction or, if that is unknown, of the snapshot
+	Znodes int
+	// BackupEndsBeforeTarget means that the backup ends before the requested time.
+	BackupEndsBeforeTarget bool
+	// PreviousDataDirs lists the directories to which the server's previous data were moved.
+	PreviousDataDirs []string
+	// DamagedFileErr names a damaged backup file that this state did not need; nil if there is none.
+	DamagedFileErr error
 	// DigestVerified means that the restored tree has the digest that a server reported for this zxid. Digests are
 	// recorded only for the last zxid of each backup file.
 	DigestVerified bool
@@ -42,11 +42,11 @@ type RestoreResult struct {
 	UndoDir string
 	// Membership compares the restored membership with the zoo.cfg.
 	Membership MembershipDiff
-	// ID is the server id that a member of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
-	ID wire.ServerID
-	// Undone means that this restore has reverted an earlier one whose data were never served, so the server's files
+	// ServerID is the server id that a member of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
+	ServerID wire.ServerID
+	// RevertedEarlierRestore means that this restore has reverted an earlier one whose data were never served, so the server's files
 	// are exactly as they were before.
-	Undone bool
+	RevertedEarlierRestore bool
 }
 
 // restore holds the state of one call of Restore.
@@ -79,15 +79,15 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	}
 	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: dir, log: log}
 	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, staging), filepath.Join(cfg.DataLogDir, staging)
-	if _, err := FinishActivation(cfg); err != nil {
+	if _, err := FinishRestoreActivation(cfg); err != nil {
 		return nil, err
 	}
 	from.Progress.Start("Reading the server's data", 0, "")
 	if r.existingData, err = readExisting(cfg, log); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, RemoveStaging(cfg)) }()
-	if err := RemoveStaging(cfg); err != nil { // a restore that was killed may have left files
+	defer func() { err = errors.Join(err, RemoveStagedRestore(cfg)) }()
+	if err := RemoveStagedRestore(cfg); err != nil { // a restore that was killed may have left files
 		return nil, err
 	}
 	rebuilt, err := r.read(at)
@@ -102,8 +102,8 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	from.Progress.Start("Writing the data directory", 0, "")
-	suffix := persistence.UnusedAsideSuffix(time.Now(), dataDirs(cfg)...)
-	if r.done.Undone = r.undoesUnserved(); r.done.Undone {
+	suffix := persistence.NewReplacedDataSuffix(time.Now(), dataDirs(cfg)...)
+	if r.done.RevertedEarlierRestore = r.undoesUnserved(); r.done.RevertedEarlierRestore {
 		err = r.stageCopy(rebuilt)
 	} else {
 		err = r.stage(rebuilt, "troupe"+suffix)
@@ -112,18 +112,18 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	r.done.Zxid = rebuilt.Zxid
-	r.done.MovedAside, err = switchToStaged(cfg, suffix)
-	for _, dir := range r.done.MovedAside {
-		if r.existingData.unread == nil && filepath.Dir(dir) == filepath.Clean(cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
+	r.done.PreviousDataDirs, err = switchToStaged(cfg, suffix)
+	for _, dir := range r.done.PreviousDataDirs {
+		if r.existingData.readErr == nil && filepath.Dir(dir) == filepath.Clean(cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
 			r.done.UndoDir = dir
 		}
 	}
 	return &r.done, err
 }
 
-// DryRun rebuilds the state that Restore would store, and writes nothing. The server may run. If cfg is not nil and its data can
+// DryRunRestore rebuilds the state that Restore would store, and writes nothing. The server may run. If cfg is not nil and its data can
 // be read, a backup of another ensemble is refused.
-func DryRun(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logger) (_ *RestoreResult, err error) {
+func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logger) (_ *RestoreResult, err error) {
 	defer from.Progress.Stop()
 	r := &restore{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
 	if cfg == nil {
@@ -135,7 +135,7 @@ func DryRun(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logg
 	if err != nil {
 		return nil, err
 	}
-	r.done.Zxid, r.done.Nodes = rebuilt.Zxid, rebuilt.Restorer.TreeAt(rebuilt.Zxid).Counts().Nodes
+	r.done.Zxid, r.done.Znodes = rebuilt.Zxid, rebuilt.Restorer.TreeAt(rebuilt.Zxid).Counts().Nodes
 	return &r.done, errors.Join(r.done.DigestMismatch, r.existingData.checkReplaceable(rebuilt.Zxid, r.done.Time, r.treeToCompare(rebuilt), true))
 }
 
@@ -151,7 +151,7 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 		rebuilt, r.done.Time = r.movedData.RestoredTree, r.movedData.made
 		// NewestSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
 		// the same data must get identical trees.
-		rebuilt.AcceptedEpoch, rebuilt.NewestSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.NewestSeenZxid, r.existingData.announced)
+		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
 		return rebuilt, nil
 	}
 	from := r.from
@@ -160,21 +160,21 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 		return nil, err
 	}
 	if torn := m.checkSizes(from, 0); torn != nil && !unreachable(from, torn) && !m.superseded(from) {
-		r.done.Damage = torn
+		r.done.DamagedFileErr = torn
 	}
 	wanted, err := m.resolve(from, at)
 	if err != nil {
 		return nil, err
 	}
-	r.done.EndsBeforeTarget, r.done.ClockJump = wanted.late, wanted.jump
+	r.done.BackupEndsBeforeTarget, r.done.ClockJump = wanted.late, wanted.jump
 	if base, err := m.base(wanted.zxid); err == nil {
 		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.UnitBytes)
 	}
 	if rebuilt, r.done.Time, err = m.rebuild(from, wanted.zxid); err != nil {
 		return nil, err
 	}
-	if r.done.Damage == nil {
-		r.done.Damage = m.unread
+	if r.done.DamagedFileErr == nil {
+		r.done.DamagedFileErr = m.fallbackErr
 	}
 	r.done.DigestVerified, r.done.DigestMismatch = m.checkDigest(from, rebuilt.Restorer.TreeAt(rebuilt.Zxid))
 	rebuilt.AcceptedEpoch = r.epoch(m)
@@ -210,7 +210,7 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 		}
 		err := l.each(dir, tree.AppliedZxid(), func(r *schema.Record) error {
 			if Zxid(r.Zxid) > z {
-				return errEnough
+				return errStopReading
 			}
 			if r.Time > 0 {
 				made = time.UnixMilli(r.Time)
@@ -222,7 +222,7 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 			return nil, made, err
 		}
 	}
-	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), NewestSeenZxid: wire.Zxid(m.Zxid), MembershipVersion: znode.MembershipVersion(m.Membership)}
+	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid), MembershipVersion: znode.MembershipVersion(m.Membership)}
 	done.Membership, _, _ = strings.Cut(m.Membership, "version=")
 	if list, version := tree.Membership(); list != "" && version > done.MembershipVersion { // older backups have the membership only in their log
 		done.Membership, done.MembershipVersion = list, version
@@ -249,7 +249,7 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 			continue
 		}
 		if found, bad := earlier.load(dir); bad == nil {
-			m.unread = fmt.Errorf("%s cannot be read", s.File)
+			m.fallbackErr = fmt.Errorf("%s cannot be read", s.File)
 			return earlier, found, nil
 		}
 	}

@@ -16,7 +16,7 @@ import (
 func TestAsideDirSuffix_DiffersForTwoRestoresInOneSecond(t *testing.T) {
 	log, data, now := t.TempDir(), t.TempDir(), time.Unix(0, 0)
 	for _, want := range []string{".before-19700101T000000Z", ".before-19700101T000000Z-2", ".before-19700101T000000Z-3"} {
-		got := persistence.UnusedAsideSuffix(now, log, data)
+		got := persistence.NewReplacedDataSuffix(now, log, data)
 		if got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
@@ -31,7 +31,7 @@ func TestAsideDirSuffix_DiffersForTwoRestoresInOneSecond(t *testing.T) {
 }
 
 // If the disk of the second data directory fails while restored data are activated, the staged data are kept.
-// FinishActivation completes the restore once the disk works again.
+// FinishRestoreActivation completes the restore once the disk works again.
 func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 	cfg := &config.Config{DataDir: t.TempDir(), DataLogDir: t.TempDir()}
 	for _, dir := range dataDirs(cfg) {
@@ -43,13 +43,13 @@ func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 	if err := errors.Join(os.WriteFile(switchPath(cfg), []byte(".before-1"), 0o600), os.WriteFile(obstacle, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := FinishActivation(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
-		t.Fatalf("FinishActivation with a blocked rename = %v, want an error that the restore is incomplete", err)
+	if _, err := FinishRestoreActivation(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
+		t.Fatalf("FinishRestoreActivation with a blocked rename = %v, want an error that the restore is incomplete", err)
 	}
-	if err := errors.Join(RemoveStaging(cfg), os.Remove(obstacle)); err != nil {
+	if err := errors.Join(RemoveStagedRestore(cfg), os.Remove(obstacle)); err != nil {
 		t.Fatal(err)
 	}
-	if aside, err := FinishActivation(cfg); err != nil || len(aside) != 2 || ActivationInProgress(cfg) {
+	if aside, err := FinishRestoreActivation(cfg); err != nil || len(aside) != 2 || RestoreActivationPending(cfg) {
 		t.Fatalf("FinishSwitch without the obstacle = %v, %v; want 2 directories moved aside", aside, err)
 	}
 	for _, dir := range dataDirs(cfg) {

@@ -37,7 +37,7 @@ func (b *bucket) manifest() (content []byte, version string, err error) {
 			break
 		}
 		content, err = io.ReadAll(body)
-		if err = errors.Join(err, body.Close()); !errors.Is(err, s3.ErrPrecondition) { // retry if replaced mid-download
+		if err = errors.Join(err, body.Close()); !errors.Is(err, s3.ErrPreconditionFailed) { // retry if replaced mid-download
 			break
 		}
 	}
@@ -149,7 +149,7 @@ func (t *run) update(ctx context.Context, b *bucket) (err error) {
 		return err
 	}
 	for whole, attempt := t.ForceSnapshot, 1; ; attempt++ {
-		t.ForceSnapshot, t.done, t.fresh, t.uploads, t.publishing = whole, Result{}, nil, nil, false
+		t.ForceSnapshot, t.done, t.snapshotTxn, t.uploads, t.publishing = whole, Result{}, nil, nil, false
 		if err = t.attempt(ctx, b); err != nil && !t.publishing {
 			for _, name := range t.uploads {
 				_ = b.remove(name) // if this fails, the next successful backup removes the file

@@ -152,10 +152,10 @@ func (s *source) connect(ctx context.Context, catchUp func(context.Context, *con
 	}
 	s.reached = true
 	if catchUp != nil {
-		s.list, s.end, s.stale = catchUp(ctx, s.cfg)
+		s.list, s.end, s.syncErr = catchUp(ctx, s.cfg)
 	}
-	if s.stale != nil {
-		return fmt.Errorf("%w: %w", errStale, s.stale)
+	if s.syncErr != nil {
+		return fmt.Errorf("%w: %w", errStale, s.syncErr)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func (s *source) close() {
 	if s.end != nil {
 		s.end()
 	}
-	s.end, s.reached, s.stale = nil, false, nil
+	s.end, s.reached, s.syncErr = nil, false, nil
 	s.client.CloseIdleConnections()
 }
 
@@ -178,12 +178,12 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 	slices.SortStableFunc(queue, func(a, b *source) int { return cmp.Compare(a.rank(), b.rank()) })
 	for i := 0; i < len(queue); i++ {
 		s := queue[i]
-		if gone && s.stale != nil {
+		if gone && s.syncErr != nil {
 			continue
 		}
 		err := errors.New("the server is skipped, because the password would be sent in clear text: set admin.forceHttps=true")
 		if !s.remote || !s.exposesPassword() {
-			err = s.connect(ctx, t.CatchUp)
+			err = s.connect(ctx, t.SyncWithLeader)
 		}
 		if errors.Is(err, errStale) && len(t.servers) > 1 {
 			queue = append(queue, s)
@@ -198,7 +198,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 		if ctx.Err() != nil || isPermanent(err) {
 			return err
 		}
-		if tried = append(tried, failure{s, err}); s.stale == nil {
+		if tried = append(tried, failure{s, err}); s.syncErr == nil {
 			gone = gone || errors.As(err, new(*logGapError))
 		}
 	}
@@ -210,7 +210,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 
 // rank returns a sort key that puts servers that may lag their leader last.
 func (s *source) rank() int {
-	if s.stale != nil {
+	if s.syncErr != nil {
 		return 1
 	}
 	return 0
@@ -221,7 +221,7 @@ func (t *run) noteSource(tried failures) {
 	if t.source.list != "" {
 		t.m.Membership = t.source.list
 	}
-	if t.done.SyncErr = t.source.stale; len(tried) > 0 {
+	if t.done.SyncErr = t.source.syncErr; len(tried) > 0 {
 		t.done.Source, t.done.FailedSources = t.source.name(), tried.Error()
 	}
 }

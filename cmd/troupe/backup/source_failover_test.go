@@ -44,7 +44,7 @@ func TestFailover_TriesLaggingServerLast(t *testing.T) {
 	ready := map[string]string{"configuration": `{"client_port":2181,"error":null}`}
 	behind, current := fakeSource(t, ready), fakeSource(t, ready)
 	k := &run{servers: []*source{behind, current}}
-	k.CatchUp = func(_ context.Context, of *config.Config) (string, func(), error) {
+	k.SyncWithLeader = func(_ context.Context, of *config.Config) (string, func(), error) {
 		if of == behind.cfg {
 			return "", nil, &fs.PathError{Op: "open", Path: "key.pem", Err: fs.ErrPermission}
 		}
@@ -155,7 +155,7 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 	}
 	for _, servers := range [][]*source{{own}, {own, other}} {
 		own.reached = false
-		k := &run{Options: Options{CatchUp: behind}, servers: servers}
+		k := &run{Options: Options{SyncWithLeader: behind}, servers: servers}
 		var asked []*source
 		err := k.tryEachServer(t.Context(), func(context.Context) error { asked = append(asked, k.source); return nil })
 		if err != nil || len(asked) != 1 || asked[0] != own || other.reached {

@@ -34,25 +34,25 @@ type Options struct {
 	// TLS returns the TLS settings that present the user's certificate to the server at the given host, or nil if the
 	// user has no certificate.
 	TLS func(of *config.Config, host string) (*tls.Config, error)
-	// CatchUp syncs a server with its leader. It returns the data of /zookeeper/config if a reconfig has changed it,
+	// SyncWithLeader syncs a server with its leader. It returns the data of /zookeeper/config if a reconfig has changed it,
 	// and a function that TakeBackup calls when it is done with the server.
-	CatchUp func(context.Context, *config.Config) (list string, end func(), err error)
+	SyncWithLeader func(context.Context, *config.Config) (list string, end func(), err error)
 }
 
 // Result is the result of TakeBackup.
 type Result struct {
-	Zxid           Zxid // zxid of the last transaction in the backup
-	Bytes          int64
-	Records        int    // transactions that were added
-	CopiedSnapshot bool   // a snapshot was copied
-	GapReason      string // why the log could not be continued; "" if it could
-	PrunedFiles    int    // files that were removed because of Options.Retention
-	MergedLogs     int    // logs that were merged into one
-	CleanupErr     error  // why files could not be merged or removed; the backup itself is complete
+	Zxid              Zxid // zxid of the last transaction in the backup
+	Bytes             int64
+	AddedTransactions int    // transactions that were added
+	CopiedSnapshot    bool   // a snapshot was copied
+	LogGapReason      string // why the log could not be continued; "" if it could
+	PrunedFiles       int    // files that were removed because of Options.Retention
+	MergedLogs        int    // logs that were merged into one
+	CleanupErr        error  // why files could not be merged or removed; the backup itself is complete
 
 	Source, FailedSources string        // the server that was used, and the errors of those tried before it; "" if the first one succeeded
 	SyncErr               error         // why the source server could not be synced with its leader, and so may lack the latest writes
-	ClockAhead            time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
+	LocalClockAhead       time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
 }
 
 // run holds the state of one call of TakeBackup.
@@ -62,9 +62,9 @@ type run struct {
 	*source         // the server from which data are being copied
 	dir     storage // where the backup's files are written
 	m       *Manifest
-	// fresh identifies the last transaction of the snapshot that this run has copied; nil if there is none.
-	fresh *TxnID
-	done  Result
+	// snapshotTxn identifies the last transaction of the snapshot that this run has copied; nil if there is none.
+	snapshotTxn *TxnID
+	done        Result
 
 	uploads    []string // the files that this run has written
 	publishing bool     // publishing has begun, so the uploads must not be removed
@@ -241,14 +241,14 @@ func (t *run) advance(ctx context.Context) (err error) {
 			err = t.tryEachServer(ctx, t.copySnapshot)
 		}
 		if t.done.CopiedSnapshot && err == nil {
-			t.done.GapReason, t.m.LastTxn = why, t.fresh
+			t.done.LogGapReason, t.m.LastTxn = why, t.snapshotTxn
 			err = t.sameEnsemble()
 		}
 	}
 	if err != nil {
 		return err
 	}
-	t.done.ClockAhead = t.clockAhead
+	t.done.LocalClockAhead = t.clockAhead
 	t.prune(t.toServerTime(began))
 	return t.publish()
 }

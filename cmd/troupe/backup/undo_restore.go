@@ -20,7 +20,7 @@ import (
 // undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served.
 // The source must be the directory that the earlier restore moved aside.
 func (r *restore) undoesUnserved() bool {
-	name := r.existingData.unserved.ReplacedDataDir
+	name := r.existingData.unusedRestore.ReplacedDataDir
 	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
 		!slices.ContainsFunc(dataDirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
 }
@@ -28,9 +28,9 @@ func (r *restore) undoesUnserved() bool {
 // stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
 // because the staging directories are deleted after a crash.
 func (r *restore) stageCopy(previous *takeover.RestoredTree) error {
-	r.done.Nodes, r.done.ID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
+	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	for _, dir := range dataDirs(r.cfg) {
-		if err := copyTree(filepath.Join(dir, r.existingData.unserved.ReplacedDataDir), filepath.Join(dir, staging, "troupe")); err != nil {
+		if err := copyTree(filepath.Join(dir, r.existingData.unusedRestore.ReplacedDataDir), filepath.Join(dir, staging, "troupe")); err != nil {
 			return err
 		}
 	}

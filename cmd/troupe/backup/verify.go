@@ -19,9 +19,9 @@ type RestorePoint struct {
 	Time time.Time `json:"time"`
 }
 
-// Range is a span of a backup's history between two zxids. It describes either restorable states (Report.Ranges) or a
+// ZxidRange is a span of a backup's history between two zxids. It describes either restorable states (Report.RestorableRanges) or a
 // gap (Report.Gaps).
-type Range struct {
+type ZxidRange struct {
 	From      RestorePoint `json:"from"`
 	To        RestorePoint `json:"to"`
 	GapReason string       `json:"why,omitempty"` // for a gap: why it cannot be restored
@@ -29,14 +29,14 @@ type Range struct {
 
 // Report says what can be restored from a backup.
 type Report struct {
-	Location  string   `json:"location"`
-	Format    int      `json:"format"`
-	Snapshots int      `json:"snapshots"`
-	Logs      int      `json:"logs"`
-	Bytes     int64    `json:"bytes"`
-	Ranges    []Range  `json:"ranges"`
-	Gaps      []Range  `json:"gaps"`
-	Damage    []string `json:"damage"`
+	Location         string      `json:"location"`
+	Format           int         `json:"format"`
+	Snapshots        int         `json:"snapshots"`
+	Logs             int         `json:"logs"`
+	Bytes            int64       `json:"bytes"`
+	RestorableRanges []ZxidRange `json:"ranges"`
+	Gaps             []ZxidRange `json:"gaps"`
+	DamagedFiles     []string    `json:"damage"`
 	// Replay holds the results of replaying the backup; only Verify sets it.
 	Replay *ReplayStats `json:"replay,omitempty"`
 }
@@ -57,9 +57,9 @@ type ReplayStats struct {
 // damage maps the name of each unusable backup file to the reason.
 type damage map[string]string
 
-// List reports the restorable ranges of a backup. It checks that all files exist and have the right size, without
+// ListRanges reports the restorable ranges of a backup. It checks that all files exist and have the right size, without
 // reading them.
-func (s *Store) List() (*Report, error) {
+func (s *Store) ListRanges() (*Report, error) {
 	m, bad, err := s.survey()
 	if err != nil {
 		return nil, err
@@ -97,10 +97,10 @@ func (s *Store) survey() (m *Manifest, bad damage, err error) {
 
 func (m *Manifest) report(dir storage, bad damage) *Report {
 	r := &Report{Location: dir.String(), Format: m.Format, Snapshots: len(m.Snapshots), Logs: len(m.Logs), Bytes: m.bytes(0, m.Zxid),
-		Ranges: []Range{}, Gaps: []Range{}, Damage: []string{}}
+		RestorableRanges: []ZxidRange{}, Gaps: []ZxidRange{}, DamagedFiles: []string{}}
 	for _, p := range m.files() {
 		if why := bad[p.File]; why != "" {
-			r.Damage = append(r.Damage, why)
+			r.DamagedFiles = append(r.DamagedFiles, why)
 		}
 	}
 	usable := &Manifest{Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s SnapshotFile) bool { return bad[s.File] != "" }),
@@ -108,7 +108,7 @@ func (m *Manifest) report(dir storage, bad damage) *Report {
 	at := RestorePoint{m.Snapshots[0].Zxid, m.Snapshots[0].newest().UTC()}
 	gap := func(to RestorePoint) {
 		if to.Zxid > at.Zxid {
-			r.Gaps = append(r.Gaps, Range{at, to, m.whyGap(at.Zxid, to.Zxid, bad)})
+			r.Gaps = append(r.Gaps, ZxidRange{at, to, m.whyGap(at.Zxid, to.Zxid, bad)})
 		}
 	}
 	for _, s := range usable.restorableRanges() {
@@ -118,7 +118,7 @@ func (m *Manifest) report(dir storage, bad damage) *Report {
 		if s.end == m.Zxid && m.Time.After(at.Time) {
 			at.Time = m.Time
 		}
-		r.Ranges = append(r.Ranges, Range{From: from, To: at})
+		r.RestorableRanges = append(r.RestorableRanges, ZxidRange{From: from, To: at})
 	}
 	gap(RestorePoint{m.Zxid, m.Time})
 	return r
@@ -198,7 +198,7 @@ func (v *verifier) log(l *LogFile, upto Zxid) error {
 	}
 	err := l.each(v.dir, v.tree.AppliedZxid(), func(r *schema.Record) error {
 		if Zxid(r.Zxid) > upto {
-			return errEnough
+			return errStopReading
 		}
 		perform(v.tree, r)
 		v.Transactions++

@@ -189,7 +189,7 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 	var err error
 	if len(args) > 0 {
 		if err = sh.execute(ctx, args); err == nil && sh.hasWatch {
-			sh.out.complain("warning: the watch ends with this command; 'troupe cli watch PATH' waits for events")
+			sh.out.printError("warning: the watch ends with this command; 'troupe cli watch PATH' waits for events")
 		}
 	} else {
 		err = sh.script(ctx, in)
@@ -230,14 +230,14 @@ func (s *shell) script(ctx context.Context, in io.Reader) error {
 		case line, more = <-lines:
 		case <-s.expired:
 			if s.hasWatch {
-				s.out.complain("The session has expired, and its watches are lost")
+				s.out.printError("The session has expired, and its watches are lost")
 				s.hasWatch, result = false, ErrFailed
 			}
 			continue
 		}
 		switch {
 		case ctx.Err() != nil:
-			s.out.complain("Interrupted")
+			s.out.printError("Interrupted")
 			return ErrFailed
 		case !more && input.Err() != nil:
 			return fmt.Errorf("read commands: %w", input.Err())

@@ -37,7 +37,7 @@ func (c *call) path() (string, error) {
 }
 
 // warn prints a warning on the standard error.
-func (c *call) warn(s string) { c.out.complain(s) }
+func (c *call) warn(s string) { c.out.printError(s) }
 
 // commands maps each name to its shell command. It is set in init, because the help command refers to it, which would
 // be an initialization cycle.

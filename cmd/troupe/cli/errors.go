@@ -21,7 +21,7 @@ var errNoServer = errors.New("no connection to a server")
 // commandError is a command's error, with the text that zkCli prints.
 type commandError struct {
 	text string
-	code remote.Code
+	code remote.ErrorCode
 }
 
 func (f *commandError) Error() string { return f.text }

@@ -34,9 +34,9 @@ func plain(s string) string {
 	return b.String()
 }
 
-// PlainJSON returns a JSON text that is safe to show on a terminal. It escapes the same characters as plain,
+// EscapeJSONForTerminal returns a JSON text that is safe to show on a terminal. It escapes the same characters as plain,
 // of which JSON encoders escape only some.
-func PlainJSON(text string) string {
+func EscapeJSONForTerminal(text string) string {
 	if strings.IndexFunc(text, isUnsafe) < 0 {
 		return text
 	}
@@ -51,13 +51,13 @@ func PlainJSON(text string) string {
 	return b.String()
 }
 
-// PrintJSON prints a value as one line of JSON, escaped by PlainJSON.
+// PrintJSON prints a value as one line of JSON, escaped by EscapeJSONForTerminal.
 func PrintJSON(w io.Writer, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("print result: %w", err)
 	}
-	_, err = io.WriteString(w, PlainJSON(string(b))+"\n")
+	_, err = io.WriteString(w, EscapeJSONForTerminal(string(b))+"\n")
 	return err
 }
 

@@ -130,7 +130,7 @@ func TestShell_MatchesZkCli(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts several JVMs")
 	}
-	if !*update && !servertest.LongEnabled() {
+	if !*update && !servertest.LongTestsEnabled() {
 		t.Skip("starts several JVMs; TestShell_Recorded uses their recorded output")
 	}
 	classPath := servertest.ClassPath(t)

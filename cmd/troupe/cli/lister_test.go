@@ -37,7 +37,7 @@ func serveTrees(t *testing.T, features string) string {
 	create("/leaf/1/5/readonly", wire.PermRead) // a recursive removal checks this znode's ACL, while a plain delete checks only its parent's
 	create("/keeper", wire.PermAll)
 	create("/keeper/mine", wire.PermAll)
-	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {
+	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.SourceOf(all)); err != nil {
 		t.Fatal(err)
 	}
 	return addr

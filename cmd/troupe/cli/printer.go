@@ -11,12 +11,12 @@ import (
 // printer prints the shell's output. It is safe for concurrent use, and never interleaves lines of command output and
 // watch events.
 type printer struct {
-	mu       sync.Mutex
-	out      *bufio.Writer
-	complain func(string)        // prints an error or a warning
-	clean    func(string) string // escapes text if out is a terminal
-	terminal bool                // out is a terminal
-	err      error               // the first failure to write
+	mu         sync.Mutex
+	out        *bufio.Writer
+	printError func(string)        // prints an error or a warning
+	clean      func(string) string // escapes text if out is a terminal
+	terminal   bool                // out is a terminal
+	err        error               // the first failure to write
 }
 
 // newPrinter returns a printer that writes results to out, and errors to errs.
@@ -24,7 +24,7 @@ func newPrinter(out, errs io.Writer) *printer {
 	_, shell := out.(*terminal)
 	p := &printer{out: bufio.NewWriter(out), clean: cleaner(out), terminal: shell || isTerminal(out)}
 	clean := cleaner(errs)
-	p.complain = func(s string) {
+	p.printError = func(s string) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.recordError(p.out.Flush()) // keeps the order if out and errs are the same file
@@ -72,7 +72,7 @@ func (p *printer) object(v any) error {
 	if err != nil {
 		return fmt.Errorf("print result: %w", err)
 	}
-	p.text(PlainJSON(string(b)) + "\n")
+	p.text(EscapeJSONForTerminal(string(b)) + "\n")
 	return p.flush()
 }
 

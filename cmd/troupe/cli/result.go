@@ -103,7 +103,7 @@ func (a *result) fieldData(b []byte) {
 func (a *result) end(command string, err error) error {
 	if a.fields == nil {
 		if err != nil {
-			a.out.complain(err.Error())
+			a.out.printError(err.Error())
 		}
 		return a.out.flush()
 	}

@@ -172,7 +172,7 @@ func TestPrinter_EscapesOnlyOnATerminal(t *testing.T) {
 	var out bytes.Buffer
 	printer := newPrinter(&out, p.device)
 	printer.text(hostile + "\n")
-	printer.complain(explain(wire.NoNode, "/"+hostile).Error())
+	printer.printError(explain(wire.NoNode, "/"+hostile).Error())
 	if err := printer.flush(); err != nil || out.String() != hostile+"\n" {
 		t.Errorf("printed %q, error %v; want the text unescaped", out.String(), err)
 	}

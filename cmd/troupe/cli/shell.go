@@ -58,7 +58,7 @@ func newShell(s settings, out *printer, interactive bool) *shell {
 // session is connected.
 func (s *shell) begin(ctx context.Context) error {
 	for _, text := range s.client.warnings {
-		s.out.complain(text)
+		s.out.printError(text)
 	}
 	if err := s.connect(ctx, s.server); err != nil {
 		return fmt.Errorf("connect: %w", err)
@@ -91,7 +91,7 @@ func (s *shell) connect(ctx context.Context, server string) error {
 		return err
 	}
 	if err := s.disconnect(ctx); err != nil {
-		s.out.complain("ending the session: " + err.Error())
+		s.out.printError("ending the session: " + err.Error())
 	}
 	s.server, s.chroot, s.authenticated, s.hasWatch = server, chroot, false, false
 	s.state.Store(int32(client.Connecting))
@@ -223,7 +223,7 @@ func (s *shell) authenticate(ctx context.Context) error {
 }
 
 // whyNoServer returns the --json error code for a failure to connect, given the error and its explanation.
-func whyNoServer(err error, why string) remote.Code {
+func whyNoServer(err error, why string) remote.ErrorCode {
 	if strings.Contains(why, servesNoClients) {
 		return remote.Unavailable
 	}

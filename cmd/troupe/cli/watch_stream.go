@@ -60,7 +60,7 @@ func (w *stream) report(state, path, text string) {
 	if w.shell.json {
 		w.shell.printEvent(state, "None", path, noZxid)
 	} else {
-		w.shell.out.complain(text)
+		w.shell.out.printError(text)
 	}
 }
 

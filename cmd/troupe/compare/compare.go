@@ -38,7 +38,7 @@ func (t *Tree) add(path string, data []byte, acl []wire.ACL, stat wire.Stat) {
 // hideVirtual removes znodes stored at or below ClickHouse Keeper's virtual paths, such as /keeper/api_version. A data
 // directory and Apache ZooKeeper show them, but Troupe hides them from clients, even in the parent's Stat.
 func (t *Tree) hideVirtual() {
-	for _, path := range znode.VirtualPaths {
+	for _, path := range znode.KeeperVirtualPaths {
 		if _, stored := t.Nodes[path]; !stored {
 			continue
 		}
@@ -53,10 +53,10 @@ func (t *Tree) hideVirtual() {
 
 // Difference is a difference between two trees.
 type Difference struct {
-	Path  string `json:"path"`
-	Field string `json:"field"` // the field that differs; "znode" if one of the trees lacks the znode
-	A     string `json:"a"`
-	B     string `json:"b"`
+	Path     string `json:"path"`
+	Field    string `json:"field"` // the field that differs; "znode" if one of the trees lacks the znode
+	ValueInA string `json:"a"`
+	ValueInB string `json:"b"`
 }
 
 // DiffTrees lists the differences between two trees in path order, up to limit; 0 means no limit.

@@ -39,7 +39,7 @@ func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 		}
 		all = append(all, loadgen.CreateRequest(fmt.Sprintf("/%d/%d", i%10, i), fmt.Append(nil, i)))
 	}
-	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {
+	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.SourceOf(all)); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := client.Dial(t.Context(), client.Options{Servers: []string{addr}, SessionTimeout: loadgen.SessionTimeout})
@@ -56,7 +56,7 @@ func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 		return countingConn{c, &requests}, err
 	}}}
-	got, err := Read(t.Context(), addr, o)
+	got, err := ReadTree(t.Context(), addr, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 	if _, err := conn.Create(t.Context(), "/3/secret", nil, []wire.ACL{{Perms: wire.PermAdmin, ID: wire.OpenACL[0].ID}}, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(t.Context(), addr, o); err == nil || !strings.Contains(err.Error(), "/3/secret: NoAuth; authenticate") {
-		t.Errorf("Read with an unreadable znode = %v, want NoAuth with the advice to authenticate", err)
+	if _, err := ReadTree(t.Context(), addr, o); err == nil || !strings.Contains(err.Error(), "/3/secret: NoAuth; authenticate") {
+		t.Errorf("ReadTree with an unreadable znode = %v, want NoAuth with the advice to authenticate", err)
 	}
 }

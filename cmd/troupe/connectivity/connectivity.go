@@ -88,7 +88,7 @@ func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	hosts := hostsOf(cfg.Self())
 	if cfg.Secure.TLSEnabled() {
 		for _, host := range append(hosts, "")[:max(len(hosts), 1)] { // check at least once: without a server.N line, the host name is ""
-			if err := tlsserver.CheckServer(ctx, cfg.Secure.Settings, host); err != nil {
+			if err := tlsserver.VerifyOwnCertificate(ctx, cfg.Secure.Settings, host); err != nil {
 				all = append(all, fmt.Sprintf("TLS clients that trust the same CAs and connect to %s would reject this server: %v", cmp.Or(host, "any name"), err))
 			}
 		}
@@ -123,7 +123,7 @@ func checkCLITLS(ctx context.Context, path string, cfg *config.Config) []string 
 	client, err := config.ClientTLS(config.ClientSystemProperties(filepath.Dir(path)))
 	if err == nil && client != nil {
 		host := append(hostsOf(cfg.Self()), "localhost")[0]
-		err = tlsserver.CheckClient(ctx, cfg.Secure.Settings, client(host))
+		err = tlsserver.TestClientHandshake(ctx, cfg.Secure.Settings, client(host))
 	}
 	if err == nil {
 		return nil

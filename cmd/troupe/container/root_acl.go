@@ -17,8 +17,8 @@ import (
 // line. It exists only until the root ACL has been restricted.
 const ownersFile = "owners"
 
-// NeedsRootACL reports whether RestrictRootACL still has to run.
-func (s *Setup) NeedsRootACL() bool { return exists(filepath.Join(s.DataDir, ownersFile)) }
+// RootACLPending reports whether RestrictRootACL still has to run.
+func (s *Setup) RootACLPending() bool { return exists(filepath.Join(s.DataDir, ownersFile)) }
 
 // initialZnodes are the znodes of a new tree.
 var initialZnodes = []string{"/", "/zookeeper", "/zookeeper/quota"}

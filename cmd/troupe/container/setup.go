@@ -6,25 +6,25 @@ import (
 	"strings"
 )
 
-// Setup is the configuration that Read derives from a container's environment variables, and Prepare writes to disk.
+// Setup is the configuration that Read derives from a container's environment variables, and WriteFilesAndDropRoot writes to disk.
 type Setup struct {
-	// Bitnami selects the defaults and directories of Bitnami's image.
-	Bitnami bool
-	ConfDir string
-	DataDir string
-	Dirs    []string // all of the server's directories, which its user must own
-	MyID    string   // "" if the server gets its id automatically
+	// BitnamiLayout selects the defaults and directories of Bitnami's image.
+	BitnamiLayout bool
+	ConfDir       string
+	DataDir       string
+	OwnedDirs     []string // all of the server's directories, which its user must own
+	MyID          string   // "" if the server gets its id automatically
 	// CredentialFiles holds the contents of credential files, by name in ConfDir.
 	CredentialFiles map[string]string
 	// RootACLUsers are SASL users who get all permissions on the root of the tree at the first start; everybody else gets none.
 	RootACLUsers []string
-	// Port is the plaintext client port.
-	Port string
+	// ClientPort is the plaintext client port.
+	ClientPort string
 	// LogLevel is the server's log level, or "" for the default.
 	LogLevel string
 	// Warnings are warnings about variables that have no effect.
 	Warnings []string
-	// RegenerateConfig makes Prepare replace a zoo.cfg that it wrote at an earlier start of the container.
+	// RegenerateConfig makes WriteFilesAndDropRoot replace a zoo.cfg that it wrote at an earlier start of the container.
 	RegenerateConfig bool
 
 	lines []string
@@ -33,16 +33,16 @@ type Setup struct {
 
 // Environment is the input of Read: the container's variables, host name and file system.
 type Environment struct {
-	Variables []string // as os.Environ returns them
-	Hostname  string
-	Bitnami   bool // whether the container was started by the commands of Bitnami's image
-	Exists    func(path string) bool
+	Variables        []string // as os.Environ returns them
+	Hostname         string
+	StartedAsBitnami bool // whether the container was started by the commands of Bitnami's image
+	PathExists       func(path string) bool
 }
 
 // CurrentEnvironment returns the environment of this process.
 func CurrentEnvironment(bitnami bool) (Environment, error) {
 	name, err := os.Hostname()
-	return Environment{Variables: os.Environ(), Hostname: name, Bitnami: bitnami, Exists: exists}, err
+	return Environment{Variables: os.Environ(), Hostname: name, StartedAsBitnami: bitnami, PathExists: exists}, err
 }
 
 // Read parses the variables. Its error names every variable that cannot be honored.
@@ -54,8 +54,8 @@ func Read(e Environment) (*Setup, error) {
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
 	s := &Setup{CredentialFiles: map[string]string{}, at: map[string]int{}}
-	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these variables, so they identify a Bitnami setup
-	s.directories(v, e.Exists)
+	s.BitnamiLayout = e.StartedAsBitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these variables, so they identify a Bitnami setup
+	s.directories(v, e.PathExists)
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)
 	s.set(v, trailingSettings)
@@ -92,19 +92,19 @@ const (
 // directory, that directory stays in use.
 func (s *Setup) directories(v *variables, exists func(path string) bool) {
 	data, log := "/data", "/datalog"
-	if s.Bitnami && exists(bitnamiVolume) && !exists("/data/myid") {
+	if s.BitnamiLayout && exists(bitnamiVolume) && !exists("/data/myid") {
 		data = bitnamiData
 	}
-	if s.Bitnami && !exists("/datalog/troupe") {
+	if s.BitnamiLayout && !exists("/datalog/troupe") {
 		log = ""
 	}
 	s.DataDir = v.or("ZOO_DATA_DIR", data)
 	log = v.or("ZOO_DATA_LOG_DIR", log)
 	s.ConfDir = v.or("ZOO_CONF_DIR", "/conf")
-	s.Dirs = []string{s.DataDir, v.or("ZOO_LOG_DIR", "/logs")}
+	s.OwnedDirs = []string{s.DataDir, v.or("ZOO_LOG_DIR", "/logs")}
 	s.line("dataDir", s.DataDir)
 	if log != "" {
-		s.Dirs = append(s.Dirs, log)
+		s.OwnedDirs = append(s.OwnedDirs, log)
 		s.line("dataLogDir", log)
 	}
 }

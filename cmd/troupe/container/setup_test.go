@@ -20,7 +20,7 @@ func environment(variables map[string]string) (list []string) {
 // read calls Read with the given variables, in a simulated container in which only the listed paths exist.
 func read(t *testing.T, variables map[string]string, there ...string) *Setup {
 	t.Helper()
-	s, err := Read(Environment{Variables: environment(variables), Hostname: "host", Exists: func(path string) bool { return slices.Contains(there, path) }})
+	s, err := Read(Environment{Variables: environment(variables), Hostname: "host", PathExists: func(path string) bool { return slices.Contains(there, path) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestRead_DerivesServerIDFromHostname(t *testing.T) {
 	official := "server.1=zk-0.zk.default.svc:2888:3888;2181 server.2=zk-1.zk.default.svc:2888:3888;2181 server.3=0.0.0.0:2888:3888:observer;2181"
 	for _, servers := range []string{official, "zk-0.zk.default.svc:2888:3888,zk-1.zk.default.svc:2888:3888"} {
 		for host, want := range map[string]string{"zk-0": "1", "zk-1": "2", "zk-1.zk.default.svc.cluster.local": "2", "zk": "1", "": "1"} {
-			got, err := Read(Environment{Variables: []string{"ZOO_SERVERS=" + servers}, Hostname: host, Exists: exists})
+			got, err := Read(Environment{Variables: []string{"ZOO_SERVERS=" + servers}, Hostname: host, PathExists: exists})
 			if err != nil || got.MyID != want {
 				t.Errorf("%s: %q is server %s, not %s: %v", servers, host, got.MyID, want, err)
 			}
@@ -184,7 +184,7 @@ func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 		for i := 0; i < len(env); i += 2 {
 			list = append(list, env[i]+"="+env[i+1])
 		}
-		if _, err := Read(Environment{Variables: list, Exists: exists}); err == nil || !strings.Contains(err.Error(), named) {
+		if _, err := Read(Environment{Variables: list, PathExists: exists}); err == nil || !strings.Contains(err.Error(), named) {
 			t.Errorf("%q: error = %v, want one that names %s", env, err, named)
 		}
 	}
@@ -198,7 +198,7 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 		if name, outside := strings.CutSuffix(host, " outside"); outside {
 			host, env = name, plain
 		}
-		s, err := Read(Environment{Variables: env, Hostname: host, Exists: exists})
+		s, err := Read(Environment{Variables: env, Hostname: host, PathExists: exists})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// OutFilePath returns the file, next to the log, that receives a background server's stdout and stderr. Go's runtime
+// StdoutFilePath returns the file, next to the log, that receives a background server's stdout and stderr. Go's runtime
 // writes crash reports there.
-func OutFilePath(logPath string) string { return strings.TrimSuffix(logPath, ".log") + ".out" }
+func StdoutFilePath(logPath string) string { return strings.TrimSuffix(logPath, ".log") + ".out" }
 
 // HasCrashOutput reports whether the last server with this log file crashed, which is when its .out file is not empty.
 func HasCrashOutput(logPath string) bool {
-	info, err := os.Stat(OutFilePath(logPath))
+	info, err := os.Stat(StdoutFilePath(logPath))
 	return err == nil && info.Size() > 0
 }
 
-// DrainOutput returns the content of the .out file, and truncates it.
-func DrainOutput(logPath string) (string, error) {
-	f, err := os.OpenFile(OutFilePath(logPath), os.O_RDWR, 0)
+// ReadAndTruncateStdout returns the content of the .out file, and truncates it.
+func ReadAndTruncateStdout(logPath string) (string, error) {
+	f, err := os.OpenFile(StdoutFilePath(logPath), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}

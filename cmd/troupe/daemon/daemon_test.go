@@ -88,8 +88,8 @@ func TestLockDataDir_AdmitsOneProcessAtATime(t *testing.T) {
 	wantHolder(t, dir, 0)
 	other, end := startHolder(t, dir)
 	wantHolder(t, dir, other.Pid())
-	if _, err := LockDataDir(dir); !errors.Is(err, ErrRunning) || !strings.Contains(err.Error(), fmt.Sprint(other.Pid())) {
-		t.Fatalf("second LockDataDir = %v, want ErrRunning with the holder's pid", err)
+	if _, err := LockDataDir(dir); !errors.Is(err, ErrAlreadyRunning) || !strings.Contains(err.Error(), fmt.Sprint(other.Pid())) {
+		t.Fatalf("second LockDataDir = %v, want ErrAlreadyRunning with the holder's pid", err)
 	}
 	wantHolder(t, dir, other.Pid())
 	end()
@@ -174,22 +174,22 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 			}
 			return c.connect
 		})
-		mode, err := Mode(t.Context(), cfg)
+		mode, err := ServerMode(t.Context(), cfg)
 		if mode != c.mode || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %q, %v, want %q, %q", name, mode, err, c.mode, c.err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if _, err := Mode(ctx, &config.Config{ClientAddress: "127.0.0.1", ClientPort: 1}); err == nil {
-		t.Error("Mode succeeded on a port where no server listens, want an error")
+	if _, err := ServerMode(ctx, &config.Config{ClientAddress: "127.0.0.1", ClientPort: 1}); err == nil {
+		t.Error("ServerMode succeeded on a port where no server listens, want an error")
 	}
 }
 
 func TestAddress_MapsWildcardToLocalhost(t *testing.T) {
 	for address, want := range map[string]string{"": "localhost", "0.0.0.0": "localhost", "::": "localhost",
 		"127.0.0.1": "127.0.0.1", "::1": "::1", "zk.example": "zk.example"} {
-		if host, port := Address(&config.Config{ClientAddress: address, ClientPort: 7}); host != want || port != 7 {
+		if host, port := ClientAddress(&config.Config{ClientAddress: address, ClientPort: 7}); host != want || port != 7 {
 			t.Errorf("%q: got %s, %d, want %s, 7", address, host, port, want)
 		}
 	}
@@ -201,7 +201,7 @@ func TestDrainOutput_ReturnsCrashOutputAndTruncatesFile(t *testing.T) {
 		printed string
 		want    string
 	}{{"", ""}, {"panic: x", "panic: x"}, {"", ""}, {"again", "again"}} {
-		f, err := os.OpenFile(OutFilePath(log), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+		f, err := os.OpenFile(StdoutFilePath(log), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -214,12 +214,12 @@ func TestDrainOutput_ReturnsCrashOutputAndTruncatesFile(t *testing.T) {
 		if HasCrashOutput(log) != (step.want != "") {
 			t.Errorf("after output %q: Crashed = %t, want the opposite", step.printed, HasCrashOutput(log))
 		}
-		if got, err := DrainOutput(log); got != step.want || err != nil {
+		if got, err := ReadAndTruncateStdout(log); got != step.want || err != nil {
 			t.Errorf("after %q: %q, %v; want %q", step.printed, got, err, step.want)
 		}
 	}
-	if got, err := DrainOutput(filepath.Join(t.TempDir(), "none.log")); got != "" || err != nil {
-		t.Errorf("DrainOutput without a file = %q, %v; want nothing", got, err)
+	if got, err := ReadAndTruncateStdout(filepath.Join(t.TempDir(), "none.log")); got != "" || err != nil {
+		t.Errorf("ReadAndTruncateStdout without a file = %q, %v; want nothing", got, err)
 	}
 }
 
@@ -272,12 +272,12 @@ func TestExitReason_SetOnlyByFailedServer(t *testing.T) {
 		if got := ExitReason(dir); got != step.want {
 			t.Errorf("after %q: ExitReason = %q, want %q", step.why, got, step.want)
 		}
-		if ExitReasonLost(dir) {
-			t.Errorf("after %q: ExitReasonLost = true, want false", step.why)
+		if ExitReasonWriteFailed(dir) {
+			t.Errorf("after %q: ExitReasonWriteFailed = true, want false", step.why)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, statusFileName), nil, 0o600); err != nil || !ExitReasonLost(dir) { // as on a full disk
-		t.Errorf("with an empty status file (write error %v): ExitReasonLost = false, want true", err)
+	if err := os.WriteFile(filepath.Join(dir, statusFileName), nil, 0o600); err != nil || !ExitReasonWriteFailed(dir) { // as on a full disk
+		t.Errorf("with an empty status file (write error %v): ExitReasonWriteFailed = false, want true", err)
 	}
 }
 
@@ -302,9 +302,9 @@ func TestWaitAndLock_ErrorNamesRunningServer(t *testing.T) {
 	other, _ := startHolder(t, dir)
 	begun := time.Now()
 	_, err := WaitAndLock(t.Context(), dir, func(int) {})
-	var running *RunningError
+	var running *AlreadyRunningError
 	if !errors.As(err, &running) || running.Pid != other.Pid() || time.Since(begun) < stoppingTimeout {
-		t.Errorf("got %v after %v, want a RunningError after stoppingTimeout", err, time.Since(begun))
+		t.Errorf("got %v after %v, want a AlreadyRunningError after stoppingTimeout", err, time.Since(begun))
 	}
 }
 
@@ -418,7 +418,7 @@ func TestLaunch_ReportsWhyTheServerExited(t *testing.T) {
 		"crash early": "^the server crashed \\(exit status 2\\), see .*/a.out:\n  panic: a bug\n  \n  goroutine 1 ",
 	} {
 		log := filepath.Join(t.TempDir(), "a.log")
-		if err := os.WriteFile(OutFilePath(log), []byte("old\n"), 0o600); err != nil {
+		if err := os.WriteFile(StdoutFilePath(log), []byte("old\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if s, err := Launch(log, timeout, how); err == nil || s.Ready || !regexp.MustCompile(want).MatchString(err.Error()) {

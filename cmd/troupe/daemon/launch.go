@@ -26,8 +26,8 @@ type LaunchResult struct {
 	Warning string
 }
 
-// Warn prints the warning, if there is one.
-func (s LaunchResult) Warn(to io.Writer) {
+// PrintWarning prints the warning, if there is one.
+func (s LaunchResult) PrintWarning(to io.Writer) {
 	if s.Warning != "" {
 		fmt.Fprintln(to, "warning:", s.Warning)
 	}
@@ -41,7 +41,7 @@ func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, e
 	if err != nil {
 		return LaunchResult{}, fmt.Errorf("find the troupe binary: %w", err)
 	}
-	out, err := os.OpenFile(OutFilePath(logPath), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o640)
+	out, err := os.OpenFile(StdoutFilePath(logPath), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o640)
 	if err != nil {
 		return LaunchResult{}, fmt.Errorf("output of the server: %w", err)
 	}

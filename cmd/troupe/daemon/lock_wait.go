@@ -20,7 +20,7 @@ const (
 func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*PidFile, error) {
 	for begun, waiting := time.Now(), false; ; {
 		p, err := LockDataDir(dataDir)
-		var other *RunningError
+		var other *AlreadyRunningError
 		if !errors.As(err, &other) {
 			return p, err
 		}
@@ -43,8 +43,8 @@ func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*Pid
 	}
 }
 
-// LiveLockHolder is LockHolder, but first waits for a killed process to exit.
-func LiveLockHolder(dataDir string) (pid int, running bool, err error) {
+// LockHolderIgnoringKilled is LockHolder, but first waits for a killed process to exit.
+func LockHolderIgnoringKilled(dataDir string) (pid int, running bool, err error) {
 	for begun := time.Now(); ; time.Sleep(pollEvery) {
 		pid, running, err = LockHolder(dataDir)
 		if !running || !isExiting(pid) || time.Since(begun) > killedTimeout {

@@ -15,11 +15,11 @@ import (
 
 // notice is a JSON line that a starting server sends to 'troupe start'. The last notice has Ready or Failed set.
 type notice struct {
-	Locked  bool          `json:"holds,omitempty"`   // the server has locked the data directory
-	Warning string        `json:"warning,omitempty"` // a feature that failed to start
-	Ready   bool          `json:"ready,omitempty"`   // the server is ready
-	Failed  string        `json:"failed,omitempty"`  // why the server exits
-	Running *RunningError `json:"running,omitempty"` // set if another server has locked the data directory
+	Locked  bool                 `json:"holds,omitempty"`   // the server has locked the data directory
+	Warning string               `json:"warning,omitempty"` // a feature that failed to start
+	Ready   bool                 `json:"ready,omitempty"`   // the server is ready
+	Failed  string               `json:"failed,omitempty"`  // why the server exits
+	Running *AlreadyRunningError `json:"running,omitempty"` // set if another server has locked the data directory
 }
 
 // Notifier reports this server's state to its parent: to 'troupe start' through a pipe, and to systemd through
@@ -79,13 +79,13 @@ func (n *Notifier) Status(line string) { sdNotify("STATUS=" + strings.ReplaceAll
 // Stopping reports that this server is stopping as asked.
 func (n *Notifier) Stopping() { sdNotify(systemd.SdNotifyStopping) }
 
-// StartupExtension is the extra time that ExtendStartup requests. Recovering a large tree may exceed a unit's
+// StartTimeoutExtension is the extra time that ExtendStartTimeout requests. Recovering a large tree may exceed a unit's
 // TimeoutStartSec.
-const StartupExtension = 30 * time.Second
+const StartTimeoutExtension = 30 * time.Second
 
-// ExtendStartup extends systemd's start timeout. Call it again before StartupExtension has passed.
-func (n *Notifier) ExtendStartup() {
-	sdNotify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", StartupExtension.Microseconds()))
+// ExtendStartTimeout extends systemd's start timeout. Call it again before StartTimeoutExtension has passed.
+func (n *Notifier) ExtendStartTimeout() {
+	sdNotify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", StartTimeoutExtension.Microseconds()))
 }
 
 // Watchdog sends keep-alives to systemd until ctx ends, each only if the liveness callback returns true. It returns at

@@ -16,25 +16,25 @@ const (
 	logFileName = "troupe_server.log"
 )
 
-// ErrRunning means that another process serves the data directory.
-var ErrRunning = errors.New("a server runs on this data directory")
+// ErrAlreadyRunning means that another process serves the data directory.
+var ErrAlreadyRunning = errors.New("a server runs on this data directory")
 
-// RunningError is ErrRunning with the id of the other process.
-type RunningError struct {
+// AlreadyRunningError is ErrAlreadyRunning with the id of the other process.
+type AlreadyRunningError struct {
 	DataDir string
 	Pid     int // 0 if the process is not visible from here, because it is in another container
 }
 
-func (e *RunningError) Error() string {
+func (e *AlreadyRunningError) Error() string {
 	who := fmt.Sprintf("process %d", e.Pid)
 	if e.Pid == 0 {
 		who = "a process that is not visible from here (in another container?)"
 	}
-	return fmt.Sprintf("%v: %s, %s: stop that server, or give this server its own dataDir", ErrRunning, e.DataDir, who)
+	return fmt.Sprintf("%v: %s, %s: stop that server, or give this server its own dataDir", ErrAlreadyRunning, e.DataDir, who)
 }
 
-// Unwrap returns ErrRunning, for errors.Is.
-func (e *RunningError) Unwrap() error { return ErrRunning }
+// Unwrap returns ErrAlreadyRunning, for errors.Is.
+func (e *AlreadyRunningError) Unwrap() error { return ErrAlreadyRunning }
 
 // PidFilePath returns the pid file of the server that serves dataDir.
 func PidFilePath(dataDir string) string { return filepath.Join(dataDir, pidFileName) }
@@ -46,7 +46,7 @@ func LogFilePath(dataDir string) string { return filepath.Join(dataDir, logFileN
 type PidFile struct{ file *os.File }
 
 // LockDataDir locks the pid file of dataDir, which must exist, and writes this process's pid into it. It returns
-// ErrRunning if another process holds the lock. The process must not open the file again: closing any of its
+// ErrAlreadyRunning if another process holds the lock. The process must not open the file again: closing any of its
 // descriptors releases a POSIX lock.
 func LockDataDir(dataDir string) (*PidFile, error) {
 	path := PidFilePath(dataDir)
@@ -75,7 +75,7 @@ func lock(f *os.File, dataDir string) error {
 	err := unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		pid, _, _ := LockHolder(dataDir)
-		return &RunningError{dataDir, pid}
+		return &AlreadyRunningError{dataDir, pid}
 	}
 	if err != nil {
 		return fmt.Errorf("lock %s: %w", f.Name(), err)

@@ -26,8 +26,8 @@ const noSession = wire.SessionID(-1)
 
 var modeLine = regexp.MustCompile(`(?m)^Mode: ([\w-]+)$`)
 
-// Address returns the local address of a configuration's client port, or of its TLS port if it has no plaintext port.
-func Address(cfg *config.Config) (host string, port int) {
+// ClientAddress returns the local address of a configuration's client port, or of its TLS port if it has no plaintext port.
+func ClientAddress(cfg *config.Config) (host string, port int) {
 	host, port = cfg.ClientAddress, cfg.ClientPort
 	if cfg.Secure.Only {
 		host, port = cfg.Secure.Address, cfg.Secure.Port
@@ -38,9 +38,9 @@ func Address(cfg *config.Config) (host string, port int) {
 	return host, port
 }
 
-// Mode asks the server at the client port of cfg for its mode, such as leader or standalone. It
+// ServerMode asks the server at the client port of cfg for its mode, such as leader or standalone. It
 // returns an error if the server does not serve clients.
-func Mode(ctx context.Context, cfg *config.Config) (string, error) {
+func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)

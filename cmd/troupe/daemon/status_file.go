@@ -52,9 +52,9 @@ func ExitReason(dataDir string) string {
 	return why
 }
 
-// ExitReasonLost reports whether the last server of dataDir failed to record its exit reason. On a full disk the status
+// ExitReasonWriteFailed reports whether the last server of dataDir failed to record its exit reason. On a full disk the status
 // file is created but stays empty.
-func ExitReasonLost(dataDir string) bool {
+func ExitReasonWriteFailed(dataDir string) bool {
 	info, err := os.Stat(filepath.Join(dataDir, statusFileName))
 	return err == nil && info.Size() == 0
 }

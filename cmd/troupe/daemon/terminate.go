@@ -15,7 +15,7 @@ func Terminate(ctx context.Context, dataDir string) (pid int, err error) {
 		return 0, err
 	}
 	if pid == 0 {
-		return 0, fmt.Errorf("%w, but its process is not visible from here (in another container?): stop it there", ErrRunning)
+		return 0, fmt.Errorf("%w, but its process is not visible from here (in another container?): stop it there", ErrAlreadyRunning)
 	}
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return pid, fmt.Errorf("stop process %d: %w", pid, err)

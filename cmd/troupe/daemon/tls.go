@@ -14,9 +14,9 @@ import (
 
 // dial connects to a configuration's client port.
 func dial(ctx context.Context, cfg *config.Config) (net.Conn, error) {
-	host, port := Address(cfg)
+	host, port := ClientAddress(cfg)
 	addr := net.JoinHostPort(host, strconv.Itoa(port))
-	settings, err := TLS(cfg)
+	settings, err := ClientTLS(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -31,8 +31,8 @@ func dial(ctx context.Context, cfg *config.Config) (net.Conn, error) {
 	return conn, nil
 }
 
-// TLS returns the client TLS settings for the port that Address returns, or nil if that port is plaintext.
-func TLS(cfg *config.Config) (*tls.Config, error) {
+// ClientTLS returns the client TLS settings for the port that ClientAddress returns, or nil if that port is plaintext.
+func ClientTLS(cfg *config.Config) (*tls.Config, error) {
 	if !cfg.Secure.Only {
 		return nil, nil
 	}

@@ -18,7 +18,7 @@ func Create(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		for _, dir := range []string{cfg.StateDir(), cfg.LogDir()} {
 			_, err := os.Stat(dir)
-			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), "version-2")); err != nil && old != nil && !backup.ActivationInProgress(cfg) {
+			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), "version-2")); err != nil && old != nil && !backup.RestoreActivationPending(cfg) {
 				return fmt.Errorf("datadir.autocreate=false, and %w: mount its disk or, for a new server, create it", err)
 			}
 		}

@@ -90,7 +90,7 @@ func serve(path string) error {
 func basePort(t *testing.T, servers int) int {
 	t.Helper()
 	for base := 11000 + os.Getpid()%5000; base < 32000; base += 7 {
-		all, err := (Plan{Servers: servers, BasePort: base}).members()
+		all, err := (Plan{Voters: servers, BasePort: base}).members()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func claimed(t *testing.T, all []member) bool {
 	var ports []int
 	for _, m := range all {
 		for _, port := range []int{m.client, m.quorum} {
-			if servers.ClaimPort(port) != nil {
+			if servers.ReservePort(port) != nil {
 				servers.ReleasePorts(ports...)
 				return false
 			}
@@ -177,7 +177,7 @@ func (r *running) stop(t *testing.T) {
 }
 
 func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
-	plan := Plan{Dir: filepath.Join(t.TempDir(), "new"), Servers: 3, Observers: 1, BasePort: basePort(t, 4)}
+	plan := Plan{Dir: filepath.Join(t.TempDir(), "new"), Voters: 3, Observers: 1, BasePort: basePort(t, 4)}
 	r := run(t, plan)
 	r.wait(t, "All serve: troupe cli --server ")
 	r.wait(t, `(?m)WRN server\.4: look here disk=full$`)
@@ -207,7 +207,7 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 }
 
 func TestRun_ReportsServerExit(t *testing.T) {
-	plan := Plan{Dir: t.TempDir(), Servers: 3, BasePort: basePort(t, 3)}
+	plan := Plan{Dir: t.TempDir(), Voters: 3, BasePort: basePort(t, 3)}
 	r := run(t, plan)
 	r.wait(t, "All serve")
 	out, _ := r.said()
@@ -223,7 +223,7 @@ func TestRun_ReportsServerExit(t *testing.T) {
 }
 
 func TestRun_FailsWhenAllServersExit(t *testing.T) {
-	plan := Plan{Dir: t.TempDir(), Servers: 2, BasePort: basePort(t, 2)}
+	plan := Plan{Dir: t.TempDir(), Voters: 2, BasePort: basePort(t, 2)}
 	for _, dir := range []string{"server.1", "server.2"} {
 		if err := os.MkdirAll(filepath.Join(plan.Dir, dir), 0o755); err != nil {
 			t.Fatal(err)
@@ -247,7 +247,7 @@ func TestRun_FailsWhenAllServersExit(t *testing.T) {
 }
 
 func TestRun_KeepsExistingFiles(t *testing.T) {
-	plan := Plan{Dir: t.TempDir(), Servers: 2, Observers: 1, BasePort: basePort(t, 3)}
+	plan := Plan{Dir: t.TempDir(), Voters: 2, Observers: 1, BasePort: basePort(t, 3)}
 	all, err := plan.members()
 	if err != nil {
 		t.Fatal(err)
@@ -288,9 +288,9 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		t.Fatalf("a second prepare returned %v or changed the files; before\n%s\nafter\n%s", err, before, read())
 	}
 	for name, other := range map[string]Plan{
-		"ports":     {Dir: plan.Dir, Servers: 2, Observers: 1, BasePort: plan.BasePort + 1},
-		"servers":   {Dir: plan.Dir, Servers: 3, Observers: 1, BasePort: plan.BasePort},
-		"observers": {Dir: plan.Dir, Servers: 3, BasePort: plan.BasePort},
+		"ports":     {Dir: plan.Dir, Voters: 2, Observers: 1, BasePort: plan.BasePort + 1},
+		"servers":   {Dir: plan.Dir, Voters: 3, Observers: 1, BasePort: plan.BasePort},
+		"observers": {Dir: plan.Dir, Voters: 3, BasePort: plan.BasePort},
 	} {
 		list, err := other.members()
 		if err != nil {
@@ -319,12 +319,12 @@ func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "new")
 	for want, plan := range map[string]Plan{
-		"want at least one server":                                 {Dir: dir, Servers: 0, BasePort: 2181},
-		"want at least one server and":                             {Dir: dir, Servers: 3, Observers: -1, BasePort: 2181},
-		"101 servers are too many":                                 {Dir: dir, Servers: 100, Observers: 1, BasePort: 2181},
-		"want one from 1 to 65135":                                 {Dir: dir, Servers: 1, BasePort: 65236},
-		fmt.Sprintf("are taken: %d; with", first):                  {Dir: dir, Servers: 1, BasePort: first},
-		fmt.Sprintf("are taken: %d; with --base", second+portStep): {Dir: dir, Servers: 1, BasePort: second},
+		"want at least one server":                                 {Dir: dir, Voters: 0, BasePort: 2181},
+		"want at least one server and":                             {Dir: dir, Voters: 3, Observers: -1, BasePort: 2181},
+		"101 servers are too many":                                 {Dir: dir, Voters: 100, Observers: 1, BasePort: 2181},
+		"want one from 1 to 65135":                                 {Dir: dir, Voters: 1, BasePort: 65236},
+		fmt.Sprintf("are taken: %d; with", first):                  {Dir: dir, Voters: 1, BasePort: first},
+		fmt.Sprintf("are taken: %d; with --base", second+portStep): {Dir: dir, Voters: 1, BasePort: second},
 	} {
 		if err := Run(t.Context(), Options{Plan: plan, Stdout: io.Discard, Stderr: io.Discard}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", plan, err, want)

@@ -48,7 +48,7 @@ func TuneGC(ctx context.Context, serves *atomic.Bool) {
 	for tick, n := time.NewTicker(gcCheckInterval), 1; ; n++ {
 		metrics.Read(samples)
 		if n%limitCheckEvery == 0 {
-			memory.ApplyLimit()
+			memory.SetGoMemoryLimit()
 		}
 		if serves.Load() {
 			if served++; served > settleChecks {
@@ -72,45 +72,45 @@ func TuneGC(ctx context.Context, serves *atomic.Bool) {
 
 // gcPercent computes GOGC from heap samples.
 type gcPercent struct {
-	percent   int
-	burst     int     // bytes of garbage allowed under load
-	allocated uint64  // bytes allocated up to the last check
-	rate      float64 // recent peak allocation rate, in bytes per second
-	now       float64 // allocation rate between the last two checks
-	live      uint64  // bytes in use after the last collection
-	given     uint64  // total bytes allocated when memory was last released to the OS
-	held      uint64  // live heap size when memory was last released to the OS
-	quiet     int     // consecutive checks without load; negative during the cooldown after memory was released
+	percent            int
+	burst              int     // bytes of garbage allowed under load
+	allocated          uint64  // bytes allocated up to the last check
+	peakRate           float64 // recent peak allocation rate, in bytes per second
+	currentRate        float64 // allocation rate between the last two checks
+	live               uint64  // bytes in use after the last collection
+	allocatedAtRelease uint64  // total bytes allocated when memory was last released to the OS
+	liveAtRelease      uint64  // live heap size when memory was last released to the OS
+	idleChecks         int     // consecutive checks without load; negative during the cooldown after memory was released
 }
 
 // shouldRelease returns true once after each period of load, when free memory should be returned to the OS.
 func (s *gcPercent) shouldRelease() bool {
-	if s.now >= largeGC*perPercent {
-		if s.quiet = min(s.quiet, 0); s.live > 2*s.held {
-			s.quiet = 0
+	if s.currentRate >= largeGC*perPercent {
+		if s.idleChecks = min(s.idleChecks, 0); s.live > 2*s.liveAtRelease {
+			s.idleChecks = 0
 		}
 		return false
 	}
-	s.quiet = min(s.quiet+1, releaseAfter)
-	if s.quiet < releaseAfter || s.allocated-s.given < largeHeap {
+	s.idleChecks = min(s.idleChecks+1, releaseAfter)
+	if s.idleChecks < releaseAfter || s.allocated-s.allocatedAtRelease < largeHeap {
 		return false
 	}
-	s.given, s.held, s.quiet = s.allocated, s.live, -releaseAgain
+	s.allocatedAtRelease, s.liveAtRelease, s.idleChecks = s.allocated, s.live, -releaseAgain
 	return true
 }
 
 // sample takes the live heap and the total of allocated bytes, and reports whether GOGC has changed. Small changes are
 // skipped, because setting GOGC stops the world.
 func (s *gcPercent) sample(live, allocated uint64) bool {
-	s.now = float64(allocated-s.allocated) / gcCheckInterval.Seconds()
+	s.currentRate = float64(allocated-s.allocated) / gcCheckInterval.Seconds()
 	s.allocated, s.live = allocated, live
-	s.rate = max(s.now, s.rate-(s.rate-s.now)/decay)
+	s.peakRate = max(s.currentRate, s.peakRate-(s.peakRate-s.currentRate)/decay)
 	least := smallGC
 	if live > largeHeap {
 		least = largeGC
 	}
 	limit := min(s.burst*100/int(max(live, 1)), burstGC)
-	want := max(min(int(s.rate/perPercent), limit), least)
+	want := max(min(int(s.peakRate/perPercent), limit), least)
 	if near := s.percent * 2 / 3; want > near && want < s.percent && want != least || want == s.percent {
 		return false
 	}

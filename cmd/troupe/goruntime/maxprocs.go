@@ -15,8 +15,8 @@ const (
 	maxProcsInterval = time.Minute
 )
 
-// KeepSpareProcs keeps GOMAXPROCS above the CPU count until ctx ends. It does nothing if the user has set GOMAXPROCS.
-func KeepSpareProcs(ctx context.Context) {
+// KeepGOMAXPROCSAboveCPUs keeps GOMAXPROCS above the CPU count until ctx ends. It does nothing if the user has set GOMAXPROCS.
+func KeepGOMAXPROCSAboveCPUs(ctx context.Context) {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return
 	}

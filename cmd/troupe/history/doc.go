@@ -1,7 +1,7 @@
 // Package history finds the requests that changed a path, in a server's data directory or a backup: when, by whom, and
 // with what result.
 //
-// The WAL holds requests, not their results. Read recomputes the results by replaying the requests on the last
+// The WAL holds requests, not their results. ReadDataDir recomputes the results by replaying the requests on the last
 // checkpoint. For requests from before that checkpoint, results can only be inferred from the checkpoint's znodes
 // (infer_results.go), unless the WAL reaches back to the first request and is replayed on an empty tree.
 //

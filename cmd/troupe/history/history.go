@@ -15,22 +15,22 @@ type Change struct {
 	Identity  []string  `json:"identity"`  // scheme:name of each identity of the client
 	Operation string    `json:"operation"` // ZooKeeper's name for the operation
 	Path      string    `json:"path"`
-	Result    string    `json:"result"`    // "ok", Unknown, RolledBack, or ZooKeeper's name of the error
+	Result    string    `json:"result"`    // "ok", ResultUnknown, ResultRolledBack, or ZooKeeper's name of the error
 	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
 	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil
 	// if the znode did not exist, and for requests from before the server's last checkpoint.
-	Old *Value `json:"old,omitempty"`
-	New *Value `json:"new,omitempty"`
+	Old *ZnodeValue `json:"old,omitempty"`
+	New *ZnodeValue `json:"new,omitempty"`
 
 	ephemeral bool
 }
 
-// Unknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
+// ResultUnknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
 // it.
-const Unknown = "unknown"
+const ResultUnknown = "unknown"
 
-// RolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
-const RolledBack = "rolled back"
+// ResultRolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
+const ResultRolledBack = "rolled back"
 
 // History lists the changes of a path that a WAL or a backup contains.
 type History struct {
@@ -40,12 +40,12 @@ type History struct {
 	FirstZxid string    `json:"from"`
 	LastZxid  string    `json:"to"`
 	Since     time.Time `json:"since"` // the time of the first request in the log
-	// Complete means that the log reaches back to the ensemble's first request.
-	Complete bool     `json:"whole"`
-	Changes  []Change `json:"changes"`
+	// ReachesFirstTxn means that the log reaches back to the ensemble's first request.
+	ReachesFirstTxn bool     `json:"whole"`
+	Changes         []Change `json:"changes"`
 	// Gaps are the parts of the log that a backup does not have.
-	Gaps []backup.Gap `json:"gaps,omitempty"`
-	Undo *Undo        `json:"undo,omitempty"`
+	Gaps     []backup.LogGap `json:"gaps,omitempty"`
+	UndoHint *UndoHint       `json:"undo,omitempty"`
 
 	bounded bool // the query has --since or --until
 	values  bool

@@ -21,7 +21,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 	if r.Op == wire.OpCloseSession {
 		for _, path := range j.owned[r.Session] {
 			if z := j.node(path); z == nil || z.Czxid > r.Zxid {
-				list = append(list, change(r, operation(r), path, Unknown))
+				list = append(list, change(r, operation(r), path, ResultUnknown))
 			}
 		}
 		delete(j.owned, r.Session)
@@ -58,11 +58,11 @@ func resultFrom(op wire.Request, at wire.Zxid, z *schema.Znode) string {
 	_, deletes := op.(*wire.Delete)
 	switch {
 	case z == nil || at < z.Czxid:
-		return Unknown
+		return ResultUnknown
 	case at == z.Czxid, sets && at == z.Mzxid: // the znode has this transaction's zxid, so the operation succeeded; a multi is atomic
 		return "ok"
 	case creates || deletes || sets && at > z.Mzxid:
 		return "failed"
 	}
-	return Unknown
+	return ResultUnknown
 }

@@ -27,17 +27,17 @@ func (h *History) Print(out io.Writer) error {
 	switch {
 	case h.FirstZxid == "":
 		fmt.Fprintln(out, "The log is empty: earlier changes are in a checkpoint, which has only their result.")
-	case !h.Complete:
+	case !h.ReachesFirstTxn:
 		fmt.Fprintf(out, "The log begins at %s, of %s. What was before is not in it.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
 	}
 	for _, gap := range h.Gaps {
-		fmt.Fprintf(out, "What was between %s and %s is not in the backup.\n", gap.After, gap.Before)
+		fmt.Fprintf(out, "What was between %s and %s is not in the backup.\n", gap.AfterZxid, gap.BeforeZxid)
 		if gap.Reason != "" {
 			fmt.Fprintf(out, "The reason: %s.\n", gap.Reason)
 		}
 	}
-	if h.Undo != nil {
-		fmt.Fprintf(out, "To undo the deletion of %s, print a plan with this command:\n  %s\n", quoteIfNeeded(h.Undo.Path), h.Undo.Command)
+	if h.UndoHint != nil {
+		fmt.Fprintf(out, "To undo the deletion of %s, print a plan with this command:\n  %s\n", quoteIfNeeded(h.UndoHint.Path), h.UndoHint.Command)
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func (h *History) table(out io.Writer) error {
 	unknown, open, valueless := false, false, false
 	for _, c := range h.Changes {
 		result := c.Result
-		if unknown = unknown || result == Unknown; !c.Committed {
+		if unknown = unknown || result == ResultUnknown; !c.Committed {
 			result, open = result+"*", true
 		}
 		var who []string
@@ -61,7 +61,7 @@ func (h *History) table(out io.Writer) error {
 		if c.New != nil {
 			rows = append(rows, []string{"    new: " + c.New.String()})
 		}
-		valueless = valueless || h.values && c.Old == nil && c.New == nil && (c.Result == "ok" || c.Result == Unknown)
+		valueless = valueless || h.values && c.Old == nil && c.New == nil && (c.Result == "ok" || c.Result == ResultUnknown)
 	}
 	if err := align(out, rows); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 
 // TestPrint_AlignsWideCharacters checks that columns stay aligned with double-width characters, such as Korean letters.
 func TestPrint_AlignsWideCharacters(t *testing.T) {
-	h := History{Path: "/", Complete: true, FirstZxid: "0x1"}
+	h := History{Path: "/", ReachesFirstTxn: true, FirstZxid: "0x1"}
 	for _, path := range []string{"/a", "/앱", "/앱/두 단어"} {
 		h.Changes = append(h.Changes, Change{Path: path, Identity: []string{"digest:bob"}, Committed: true})
 	}
@@ -43,7 +43,7 @@ func TestPrint_EmptyResultMentionsQueriedTimeRange(t *testing.T) {
 
 // TestPrint_LongPathDoesNotWidenOtherRows checks that a very long path does not widen the other rows.
 func TestPrint_LongPathDoesNotWidenOtherRows(t *testing.T) {
-	h := History{Path: "/", Complete: true, FirstZxid: "0x1", Changes: []Change{{Path: "/" + strings.Repeat("a", 100_000), Committed: true}}}
+	h := History{Path: "/", ReachesFirstTxn: true, FirstZxid: "0x1", Changes: []Change{{Path: "/" + strings.Repeat("a", 100_000), Committed: true}}}
 	for range 1000 {
 		h.Changes = append(h.Changes, Change{Path: "/a", Committed: true})
 	}

@@ -21,8 +21,8 @@ const (
 	rollbackTimeout = 2 * time.Minute
 )
 
-// Revision describes the StatefulSet of the Helm revision that is being applied.
-type Revision struct {
+// HelmRevision describes the StatefulSet of the Helm revision that is being applied.
+type HelmRevision struct {
 	Name          string
 	Replicas      int             // spec.replicas in the revision's manifest
 	ReplicasValue int             // the chart value "replicas"
@@ -30,7 +30,7 @@ type Revision struct {
 }
 
 // RunHelmHook runs a Helm hook, such as "pre-upgrade".
-func (c *Client) RunHelmHook(ctx context.Context, event string, r Revision, log io.Writer) error {
+func (c *Client) RunHelmHook(ctx context.Context, event string, r HelmRevision, log io.Writer) error {
 	switch event {
 	case "pre-upgrade", "pre-rollback":
 		if err := c.syncClaims(ctx, r, log); err != nil {
@@ -47,7 +47,7 @@ func (c *Client) RunHelmHook(ctx context.Context, event string, r Revision, log 
 
 // keepsReplicas reports whether a rollback must preserve the live replica count. A rollback may undo a change of the
 // count only if Helm made it, and not, for example, kubectl scale.
-func keepsReplicas(live *StatefulSet, r Revision) bool {
+func keepsReplicas(live *StatefulSet, r HelmRevision) bool {
 	value := live.Metadata.Annotations[replicasAnnotation]
 	setByHelm := value == strconv.Itoa(live.Spec.Replicas) && value != strconv.Itoa(r.ReplicasValue)
 	return live.Spec.Replicas != r.Replicas && !setByHelm
@@ -62,7 +62,7 @@ func keptReplicas(set *StatefulSet) (replicas int, since time.Time, ok bool) {
 // releaseReplicas removes spec.replicas from field managers such as 'kubectl scale', with which Helm's server-side
 // apply would conflict. A rollback applies a stored manifest, which resets the replica count, so the live count is
 // saved in keepAnnotation for restoreReplicas.
-func (c *Client) releaseReplicas(ctx context.Context, r Revision, rollback bool) error {
+func (c *Client) releaseReplicas(ctx context.Context, r HelmRevision, rollback bool) error {
 	for {
 		set, err := c.StatefulSet(ctx, r.Name)
 		if statusOf(err) == http.StatusNotFound {

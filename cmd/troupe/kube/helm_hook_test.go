@@ -10,14 +10,14 @@ func TestRollback_RevertsReplicaCountOnlyIfHelmChangedIt(t *testing.T) {
 		name      string
 		live      int
 		liveValue string
-		target    Revision
+		target    HelmRevision
 		keep      bool
 	}{
-		{"never scaled", 3, "3", Revision{Replicas: 3, ReplicasValue: 3}, false},
-		{"scaled up by kubectl", 5, "3", Revision{Replicas: 3, ReplicasValue: 3}, true},
-		{"scaled back by kubectl", 3, "3", Revision{Replicas: 5, ReplicasValue: 3}, true},
-		{"scaled by Helm", 5, "5", Revision{Replicas: 3, ReplicasValue: 3}, false},
-		{"scaled by Helm, then by kubectl", 7, "5", Revision{Replicas: 3, ReplicasValue: 3}, true},
+		{"never scaled", 3, "3", HelmRevision{Replicas: 3, ReplicasValue: 3}, false},
+		{"scaled up by kubectl", 5, "3", HelmRevision{Replicas: 3, ReplicasValue: 3}, true},
+		{"scaled back by kubectl", 3, "3", HelmRevision{Replicas: 5, ReplicasValue: 3}, true},
+		{"scaled by Helm", 5, "5", HelmRevision{Replicas: 3, ReplicasValue: 3}, false},
+		{"scaled by Helm, then by kubectl", 7, "5", HelmRevision{Replicas: 3, ReplicasValue: 3}, true},
 	} {
 		live := &StatefulSet{Metadata: metadata{Annotations: map[string]string{replicasAnnotation: c.liveValue}}}
 		live.Spec.Replicas = c.live

@@ -147,18 +147,18 @@ func (t termination) stays(host string) bool {
 	return cmp.Or(own.Metadata.deletedAt().Compare(other.Metadata.deletedAt()), ordinal-ownOrdinal) < 0
 }
 
-// Server is the server in the terminating pod.
-type Server struct {
-	Hostname string
-	Health   func(context.Context) (*health.Report, error)
-	Leave    func(context.Context) error
-	Transfer func(to wire.ServerID) // transfers leadership to the given server; a failure is only logged
-	Log      io.Writer
+// PreStopServer is the server in the terminating pod.
+type PreStopServer struct {
+	Hostname           string
+	Health             func(context.Context) (*health.Report, error)
+	LeaveEnsemble      func(context.Context) error
+	TransferLeadership func(to wire.ServerID) // transfers leadership to the given server; a failure is only logged
+	Log                io.Writer
 }
 
 // health returns the server's health report, or nil if several attempts fail. A single timeout must not stop a voter
 // that the quorum needs.
-func (s Server) health(ctx context.Context) *health.Report {
+func (s PreStopServer) health(ctx context.Context) *health.Report {
 	for range attempts {
 		if report, err := s.Health(ctx); err == nil {
 			return report
@@ -170,7 +170,7 @@ func (s Server) health(ctx context.Context) *health.Report {
 }
 
 // PreStop implements the pod's preStop hook. It blocks until the server can be stopped safely.
-func (c *Client) PreStop(ctx context.Context, s Server) error {
+func (c *Client) PreStop(ctx context.Context, s PreStopServer) error {
 	name, _, ok := splitPodName(s.Hostname)
 	if !ok {
 		return fmt.Errorf("%s is not a pod of a StatefulSet", s.Hostname)
@@ -203,12 +203,12 @@ func (c *Client) PreStop(ctx context.Context, s Server) error {
 			case stop:
 				return nil
 			case transfer:
-				s.Transfer(t.successor())
+				s.TransferLeadership(t.successor())
 				t.transferred, sawLeader = true, time.Now()
 			case leave:
 				ctx, cancel := context.WithDeadline(ctx, began.Add(grace*9/10))
 				defer cancel()
-				return s.Leave(ctx)
+				return s.LeaveEnsemble(ctx)
 			}
 			pause = pollInterval
 		}

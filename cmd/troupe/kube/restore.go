@@ -29,18 +29,18 @@ type RestorePlan struct {
 	Args []string `json:"args"`
 }
 
-// StagingDir is the directory with a pod's staged restore.
+// RestoreStagingDir is the directory with a pod's staged restore.
 //
 // Invariant: the directory has a RestorePlan only if the backup to restore is complete and validated.
-type StagingDir string
+type RestoreStagingDir string
 
-func (s StagingDir) planPath() string { return filepath.Join(string(s), "plan.json") }
+func (s RestoreStagingDir) planPath() string { return filepath.Join(string(s), "plan.json") }
 
 // BackupDir returns the directory with the unpacked backup.
-func (s StagingDir) BackupDir() string { return filepath.Join(string(s), "backup") }
+func (s RestoreStagingDir) BackupDir() string { return filepath.Join(string(s), "backup") }
 
 // RestorePlan returns the staged restore, or nil.
-func (s StagingDir) RestorePlan() (*RestorePlan, error) {
+func (s RestoreStagingDir) RestorePlan() (*RestorePlan, error) {
 	text, err := os.ReadFile(s.planPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -55,7 +55,7 @@ func (s StagingDir) RestorePlan() (*RestorePlan, error) {
 }
 
 // Save writes the restore plan to the staging directory.
-func (s StagingDir) Save(p RestorePlan) error {
+func (s RestoreStagingDir) Save(p RestorePlan) error {
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s StagingDir) Save(p RestorePlan) error {
 
 // Clear removes the staged restore. It durably removes the plan first, so that a crash cannot cause the restore to be
 // repeated.
-func (s StagingDir) Clear() error {
+func (s RestoreStagingDir) Clear() error {
 	if err := os.Remove(s.planPath()); errors.Is(err, fs.ErrNotExist) {
 		return os.RemoveAll(string(s))
 	} else if err != nil {
@@ -82,7 +82,7 @@ func (s StagingDir) Clear() error {
 }
 
 // Unpack extracts an archive of ExportBackup into BackupDir, and returns a hash of its files.
-func (s StagingDir) Unpack(archive io.Reader) (hash []byte, err error) {
+func (s RestoreStagingDir) Unpack(archive io.Reader) (hash []byte, err error) {
 	if err := os.MkdirAll(s.BackupDir(), 0o700); err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestStaging_EqualArchivesHaveEqualHashes(t *testing.T) {
 	hashOf := func(content string) string {
-		source, staging := t.TempDir(), StagingDir(t.TempDir())
+		source, staging := t.TempDir(), RestoreStagingDir(t.TempDir())
 		var archive bytes.Buffer
 		if err := os.WriteFile(filepath.Join(source, "manifest"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -44,14 +44,14 @@ func TestStaging_RefusesWhatIsNotABackupArchive(t *testing.T) {
 		"dot-dot":   archiveOf(tar.Header{Name: "../outside"}),
 		"symlink":   archiveOf(tar.Header{Name: "link", Typeflag: tar.TypeSymlink, Linkname: ".."}),
 	} {
-		if _, err := StagingDir(t.TempDir()).Unpack(strings.NewReader(archive)); err == nil {
+		if _, err := RestoreStagingDir(t.TempDir()).Unpack(strings.NewReader(archive)); err == nil {
 			t.Errorf("%s: Unpack succeeded, want an error", name)
 		}
 	}
 }
 
 func TestStaging_ClearRemovesStagedRestore(t *testing.T) {
-	staging := StagingDir(filepath.Join(t.TempDir(), "staged"))
+	staging := RestoreStagingDir(filepath.Join(t.TempDir(), "staged"))
 	if err := staging.Save(RestorePlan{ID: "0x1-ab"}); err != nil {
 		t.Fatal(err)
 	}

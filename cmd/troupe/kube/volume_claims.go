@@ -59,7 +59,7 @@ func compareClaims(live, want []claim) (differ bool, err error) {
 }
 
 // syncClaims gives the live StatefulSet the claim templates of a revision, and expands its volumes. It can be rerun after a failure.
-func (c *Client) syncClaims(ctx context.Context, r Revision, log io.Writer) error {
+func (c *Client) syncClaims(ctx context.Context, r HelmRevision, log io.Writer) error {
 	var want []claim
 	if err := json.Unmarshal(r.Claims, &want); err != nil {
 		return err
@@ -110,7 +110,7 @@ func (c *Client) expandClaims(ctx context.Context, set *StatefulSet, templates [
 }
 
 // recreate replaces the StatefulSet, whose claim templates are immutable, and leaves its pods running.
-func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
+func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) error {
 	resource := "statefulsets/" + r.Name
 	var set struct{ Metadata, Spec object }
 	if err := c.call(ctx, http.MethodGet, resource, nil, &set); err != nil {

@@ -79,7 +79,7 @@ func (f *File) Reopen() error {
 // Write appends a whole line or nothing. After a failure, the next successful write first logs how many lines were
 // lost.
 func (f *File) Write(line []byte) (int, error) {
-	if err := f.Append(line); err != nil {
+	if err := f.WriteUncounted(line); err != nil {
 		f.mu.Lock()
 		f.lost++
 		f.mu.Unlock()
@@ -88,8 +88,8 @@ func (f *File) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Append is Write without counting lost lines.
-func (f *File) Append(line []byte) error {
+// WriteUncounted is Write without counting lost lines.
+func (f *File) WriteUncounted(line []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.rotateIfNeeded(len(line)); err != nil {

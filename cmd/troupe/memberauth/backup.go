@@ -22,7 +22,7 @@ import (
 // syncTimeout is how long a server may take to sync with its leader.
 const syncTimeout = 10 * time.Second
 
-// sessionTimeout is the timeout requested for CatchUp's session. It is short, so that the session expires soon after a
+// sessionTimeout is the timeout requested for SyncWithLeader's session. It is short, so that the session expires soon after a
 // restore.
 const sessionTimeout = 4 * time.Second
 
@@ -30,8 +30,8 @@ const sessionTimeout = 4 * time.Second
 // closeSessions, the backup closes its client sessions; otherwise they expire, which shows in the servers' metrics.
 func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity, closeSessions bool) {
 	own := func(of *config.Config) bool { return of == cfg || slices.Contains(o.OtherServers, of) }
-	o.CatchUp = func(ctx context.Context, of *config.Config) (string, func(), error) {
-		list, conn, err := CatchUp(ctx, of, own(of), o.Auth, id)
+	o.SyncWithLeader = func(ctx context.Context, of *config.Config) (string, func(), error) {
+		list, conn, err := SyncWithLeader(ctx, of, own(of), o.Auth, id)
 		switch {
 		case conn == nil:
 			return list, nil, err
@@ -48,19 +48,19 @@ func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity,
 	o.TLS = func(of *config.Config, host string) (*tls.Config, error) { return UserTLS(id, of, own(of), host), nil }
 }
 
-// CatchUp syncs a server with its leader, and returns the membership if a reconfig has changed it. The boolean argument
+// SyncWithLeader syncs a server with its leader, and returns the membership if a reconfig has changed it. The boolean argument
 // says whether cfg is that server's own zoo.cfg.
 //
 // The session stays open until the caller ends it, so the backup contains it. That is deliberate: a restored ensemble
 // refuses clients that have seen later zxids until it commits a write, and this session's expiry is such a write.
-func CatchUp(ctx context.Context, cfg *config.Config, own bool, auth string, id *remote.Identity) (list string, conn *client.Conn, err error) {
+func SyncWithLeader(ctx context.Context, cfg *config.Config, own bool, auth string, id *remote.Identity) (list string, conn *client.Conn, err error) {
 	if !cfg.Ensemble() {
 		return "", nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	host, port := daemon.Address(cfg)
-	settings, err := daemon.TLS(cfg)
+	host, port := daemon.ClientAddress(cfg)
+	settings, err := daemon.ClientTLS(cfg)
 	if !own && cfg.Secure.Only {
 		settings, err = tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host)
 	}

@@ -18,8 +18,8 @@ import (
 	"troupe/wire/probe"
 )
 
-// ErrNoHealth means that a server answers, but not with the ensemble's health.
-var ErrNoHealth = errors.New("the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
+// ErrHealthUnsupported means that a server answers, but not with the ensemble's health.
+var ErrHealthUnsupported = errors.New("the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
 
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.
@@ -64,12 +64,12 @@ func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr
 		return r, err
 	}
 	if json.Unmarshal([]byte(answer), &r) != nil || r.Status == "" {
-		return r, fmt.Errorf("%s: %w", addr, ErrNoHealth)
+		return r, fmt.Errorf("%s: %w", addr, ErrHealthUnsupported)
 	}
 	return r, nil
 }
 
-// FromMembership returns an Ensemble for a known membership, without opening a session. Only its States and Health
+// FromMembership returns an Ensemble for a known membership, without opening a session. Only its ServerStates and Health
 // methods may be used.
 func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
 	return &Ensemble{list: list, options: o}
@@ -77,7 +77,7 @@ func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
 
 // Health returns the ensemble's health. If no server answers the four-letter word hlth, as in earlier releases, the
 // report is derived from the given server states, and lacks the replication lag.
-func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
+func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Report {
 	addrs := append([]string{}, e.options.Servers...)
 	for _, s := range states {
 		if s.Err == nil {
@@ -102,8 +102,8 @@ func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 
 var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
 
-func (e *Ensemble) derive(ctx context.Context, states []State) health.Report {
-	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.list.Quorum().Quorum(), HasProgressReport: true}
+func (e *Ensemble) derive(ctx context.Context, states []ServerState) health.Report {
+	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.list.QuorumConfig().Quorum(), HasProgressReport: true}
 	for _, s := range states {
 		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
 		if s.ClientPort != 0 {

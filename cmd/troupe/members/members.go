@@ -32,8 +32,8 @@ type Ensemble struct {
 	found   map[wire.ServerID]string // client addresses by server id, discovered by findPorts
 }
 
-// State is a server's state as it reports it.
-type State struct {
+// ServerState is a server's state as it reports it.
+type ServerState struct {
 	serverlist.Server
 	Mode string // the mode from srvr, such as leader; "" if the server is not serving
 	Zxid string
@@ -43,7 +43,7 @@ type State struct {
 }
 
 // serves reports whether a server is part of a quorum. A read-only server is partitioned, and does not count.
-func (s State) serves() bool { return s.Mode != "" && s.Mode != metrics.ReadOnly }
+func (s ServerState) serves() bool { return s.Mode != "" && s.Mode != metrics.RoleReadOnly }
 
 // Open connects to one of the servers in o. Each auth has the form scheme:credentials.
 func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, error) {
@@ -128,30 +128,30 @@ func (e *Ensemble) ConfigVersion() int64 { return e.version }
 // Membership returns the membership.
 func (e *Ensemble) Membership() serverlist.Membership { return e.list }
 
-// States asks all members for their states.
-func (e *Ensemble) States(ctx context.Context) []State { return e.ask(ctx, e.list.Servers) }
+// ServerStates asks all members for their states.
+func (e *Ensemble) ServerStates(ctx context.Context) []ServerState { return e.ask(ctx, e.list.Servers) }
 
-func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []State {
-	states := make([]State, len(servers))
+func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []ServerState {
+	states := make([]ServerState, len(servers))
 	var all sync.WaitGroup
 	for i, s := range servers {
 		all.Go(func() { states[i] = e.askOne(ctx, e.withClientPort(s)) })
 	}
 	all.Wait()
-	slices.SortFunc(states, func(a, b State) int { return int(a.ID - b.ID) })
+	slices.SortFunc(states, func(a, b ServerState) int { return int(a.ID - b.ID) })
 	return states
 }
 
 // askTimeout is how long a server may take to answer.
 const askTimeout = 3 * time.Second
 
-// ErrNoPort means that a server cannot be queried, because its client port is not known.
-var ErrNoPort = errors.New("its server line has no client port: add its client address to --server")
+// ErrNoClientPort means that a server cannot be queried, because its client port is not known.
+var ErrNoClientPort = errors.New("its server line has no client port: add its client address to --server")
 
-func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) State {
-	st := State{Server: s}
-	if s.ClientPort == 0 || e.list.SharesLoopback(s) {
-		st.Err = ErrNoPort
+func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState {
+	st := ServerState{Server: s}
+	if s.ClientPort == 0 || e.list.HasAmbiguousLoopbackAddress(s) {
+		st.Err = ErrNoClientPort
 		return st
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -225,7 +225,7 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, wit
 			continue
 		}
 		voters++
-		if (s.serves() || errors.Is(s.Err, ErrNoPort)) && s.ID != without {
+		if (s.serves() || errors.Is(s.Err, ErrNoClientPort)) && s.ID != without {
 			serving[s.ID] = true
 		} else {
 			missing = append(missing, fmt.Sprint(s.ID))
@@ -234,7 +234,7 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, wit
 	switch {
 	case voters == 0:
 		return errors.New("the ensemble would have no voter left")
-	case l.Quorum().Quorum().IsQuorum(serving):
+	case l.QuorumConfig().Quorum().IsQuorum(serving):
 		return nil
 	case l.Groups.IsHierarchical():
 		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these first: %s",

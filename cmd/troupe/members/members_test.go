@@ -43,7 +43,7 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	if got, want := clientAddresses(servers[0]), []string{silent.Addr().String(), speaks.Addr().String()}; !slices.Equal(got, want) {
 		t.Errorf("client addresses = %v, want %v", got, want)
 	}
-	passed := wait.Clock(t)
+	passed := wait.Stopwatch(t)
 	if s := new(Ensemble).askOne(context.Background(), servers[0]); s.Err != nil || s.Mode != "follower" || s.Zxid != "0x7" || passed() > 2*time.Second {
 		t.Errorf("after %v: got %+v, want a follower at 0x7 within 2s", passed(), s)
 	}

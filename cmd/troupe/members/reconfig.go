@@ -23,7 +23,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 	if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
 		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
-	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
+	if _, listed := e.list.Groups.GroupOf[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
 		return s, fmt.Errorf("the ensemble has groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
@@ -100,7 +100,7 @@ func parse(line string) (serverlist.Server, error) {
 // checkReplacement waits until a new server runs, and returns an error if it belongs to another ensemble. The new
 // server may be unable to follow before the membership has its address.
 func (e *Ensemble) checkReplacement(ctx context.Context, s serverlist.Server) error {
-	state, err := e.awaitState(ctx, s, func(st State) bool { return st.Err == nil })
+	state, err := e.awaitState(ctx, s, func(st ServerState) bool { return st.Err == nil })
 	if err != nil || !state.serves() {
 		return err
 	}
@@ -108,13 +108,13 @@ func (e *Ensemble) checkReplacement(ctx context.Context, s serverlist.Server) er
 }
 
 // awaitState polls a server's state until the callback accepts it.
-func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough func(State) bool) (State, error) {
+func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough func(ServerState) bool) (ServerState, error) {
 	for {
 		state := e.askOne(ctx, s)
 		if enough(state) {
 			return state, nil
 		}
-		if errors.Is(state.Err, ErrNoPort) {
+		if errors.Is(state.Err, ErrNoClientPort) {
 			return state, fmt.Errorf("server %d: %w", s.ID, state.Err)
 		}
 		select {
@@ -131,7 +131,7 @@ func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough f
 // awaitFollower waits until a server follows this ensemble. To check that, it moves the client's session to that server:
 // another ensemble would not know the session.
 func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error {
-	if _, err := e.awaitState(ctx, s, State.serves); err != nil {
+	if _, err := e.awaitState(ctx, s, ServerState.serves); err != nil {
 		return err
 	}
 	o := e.options

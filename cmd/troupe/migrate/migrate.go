@@ -23,9 +23,9 @@ type Options struct {
 	DryRun bool // check both sides, and write nothing
 	// SkipEphemeral allows the migration even if Keeper has ephemeral znodes. They are never copied.
 	SkipEphemeral bool
-	// Counters overrides, by path, the next sequence number of znodes whose cversion has overflowed or is about to.
-	Counters map[string]int32
-	Progress *progress.Meter
+	// SequenceOverrides overrides, by path, the next sequence number of znodes whose cversion has overflowed or is about to.
+	SequenceOverrides map[string]int32
+	Progress          *progress.Meter
 }
 
 // Result describes a migration.
@@ -59,9 +59,9 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 	}
 	if r.Ephemeral > 0 && !o.SkipEphemeral {
 		return r, remote.Errorf(remote.PreconditionFailed, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop every ClickHouse server, and wait until its session "+
-			"has expired; --skip-ephemeral goes on without these znodes", r.Ephemeral, subtree.Printable(source.ephemeral[0]))
+			"has expired; --skip-ephemeral goes on without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
 	}
-	if err := source.setCounters(o.Counters); err != nil {
+	if err := source.setCounters(o.SequenceOverrides); err != nil {
 		return r, err
 	}
 	plan, err := source.plan(ctx, troupe, o.Progress)
@@ -80,7 +80,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		return r, fmt.Errorf("read Keeper again: %w", err)
 	}
 	if path := source.firstChange(again); path != "" {
-		return r, fmt.Errorf("verification failed: %s has changed in Keeper during the copy. Stop all writers; %s", subtree.Printable(path), startOver)
+		return r, fmt.Errorf("verification failed: %s has changed in Keeper during the copy. Stop all writers; %s", subtree.QuotePath(path), startOver)
 	}
 	r.Verified = true
 	return r, nil
@@ -125,14 +125,14 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
 		if !exists {
-			return remote.Errorf(remote.PreconditionFailed, "--counter: Keeper has no znode %s", subtree.Printable(path))
+			return remote.Errorf(remote.PreconditionFailed, "--counter: Keeper has no znode %s", subtree.QuotePath(path))
 		}
 		t.nodes[i].NextSequence = counter
 	}
 	for _, n := range t.nodes {
 		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
 			return remote.Errorf(remote.PreconditionFailed, "the cversion of %s is %d, which is too near an overflow, or past one, to serve as its sequence counter. "+
-				"Create and delete a sequential child there, and pass a number above that child's by --counter PATH=NUMBER", subtree.Printable(n.Path), n.NextSequence)
+				"Create and delete a sequential child there, and pass a number above that child's by --counter PATH=NUMBER", subtree.QuotePath(n.Path), n.NextSequence)
 		}
 	}
 	return nil
@@ -142,9 +142,9 @@ func (t *tree) setCounters(given map[string]int32) error {
 // remaining writes.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
-		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.Printable(path))
+		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.QuotePath(path))
 	}
-	if !troupe.SupportsGetKind() { // only Troupe supports getKind, so this also catches swapped arguments
+	if !troupe.DetectsContainerAndTTLNodes() { // only Troupe supports getKind, so this also catches swapped arguments
 		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or hides Keeper's features (keeper.features)")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {
@@ -160,7 +160,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 	if err != nil {
 		return nil, err
 	}
-	if !plan.CanRaiseCounters {
+	if !plan.PreservesVersions {
 		return nil, remote.Errorf(remote.PreconditionFailed, "the target cannot raise sequence counters: that needs cluster version %d. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
 	}
 	return plan, nil
@@ -174,11 +174,11 @@ func (t *tree) verifyCopy(ctx context.Context, troupe *subtree.Conn, meter *prog
 		meter.Add(1)
 		i, known := t.index[got.Path]
 		if !known {
-			return fmt.Errorf("%s is not in Keeper", subtree.Printable(got.Path))
+			return fmt.Errorf("%s is not in Keeper", subtree.QuotePath(got.Path))
 		}
 		found++
 		if what := difference(&got, &t.nodes[i]); what != "" {
-			return fmt.Errorf("%s: %s", subtree.Printable(got.Path), what)
+			return fmt.Errorf("%s: %s", subtree.QuotePath(got.Path), what)
 		}
 		return nil
 	})

@@ -18,8 +18,8 @@ import (
 // maxAnswer is the maximum size of an admin API response that is read into memory.
 const maxAnswer = 16 << 20
 
-// Admin is a client of one server's admin API. The caller's context bounds each request.
-type Admin struct {
+// AdminClient is a client of one server's admin API. The caller's context bounds each request.
+type AdminClient struct {
 	id       *Identity
 	root     string // scheme and host
 	commands string // URL path of the admin commands, such as /commands
@@ -27,17 +27,17 @@ type Admin struct {
 	client   http.Client
 }
 
-// LocalAdmin connects to the server of a configuration through its local socket. The server's user and root need no credentials.
-func (id *Identity) LocalAdmin(ctx context.Context, cfg *config.Config) (*Admin, error) {
+// LocalAdminClient connects to the server of a configuration through its local socket. The server's user and root need no credentials.
+func (id *Identity) LocalAdminClient(ctx context.Context, cfg *config.Config) (*AdminClient, error) {
 	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
 	if err != nil {
 		return nil, Errorf(NotRunning, "no server answers on the local socket of %s: %w", cfg.DataDir, err)
 	}
-	return &Admin{id: id, root: "http://localhost", commands: cfg.Admin.CommandURL, verified: true, client: http.Client{Transport: transport}}, nil
+	return &AdminClient{id: id, root: "http://localhost", commands: cfg.Admin.CommandURL, verified: true, client: http.Client{Transport: transport}}, nil
 }
 
-// AdminAt returns a client of the admin server at host:port or at a URL. The URL's path is admin.commandURL, by default /commands.
-func (id *Identity) AdminAt(address string) (*Admin, error) {
+// AdminClientAt returns a client of the admin server at host:port or at a URL. The URL's path is admin.commandURL, by default /commands.
+func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	if !strings.Contains(address, "://") {
 		if id.TLS != nil {
 			address = "https://" + address
@@ -54,15 +54,15 @@ func (id *Identity) AdminAt(address string) (*Admin, error) {
 		transport.TLSClientConfig = id.TLS(u.Hostname())
 	}
 	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Admin{id: id, root: u.Scheme + "://" + u.Host, commands: cmp.Or(strings.TrimRight(u.Path, "/"), "/commands"),
+	return &AdminClient{id: id, root: u.Scheme + "://" + u.Host, commands: cmp.Or(strings.TrimRight(u.Path, "/"), "/commands"),
 		verified: u.Scheme == "https", client: http.Client{Transport: transport, CheckRedirect: noRedirects}}, nil
 }
 
 // Close closes idle connections.
-func (a *Admin) Close() { a.client.CloseIdleConnections() }
+func (a *AdminClient) Close() { a.client.CloseIdleConnections() }
 
-// GetPublic requests a path that needs no authentication, such as /health, and returns the body whatever the status is.
-func (a *Admin) GetPublic(ctx context.Context, path string) (status int, body []byte, err error) {
+// GetUnauthenticated requests a path that needs no authentication, such as /health, and returns the body whatever the status is.
+func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (status int, body []byte, err error) {
 	r, err := a.send(ctx, http.MethodGet, path, "")
 	if err != nil {
 		return 0, nil, err
@@ -73,7 +73,7 @@ func (a *Admin) GetPublic(ctx context.Context, path string) (status int, body []
 }
 
 // Fetch sends an authenticated request for a path, and returns the body. A status other than 200 is an error.
-func (a *Admin) Fetch(ctx context.Context, method, path string) ([]byte, error) {
+func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, error) {
 	authorization, err := a.authorization()
 	if err != nil {
 		return nil, err
@@ -107,10 +107,10 @@ func (a *Admin) Fetch(ctx context.Context, method, path string) ([]byte, error) 
 }
 
 // CommandPath returns the path of a command, which may have a query.
-func (a *Admin) CommandPath(command string) string { return a.commands + "/" + command }
+func (a *AdminClient) CommandPath(command string) string { return a.commands + "/" + command }
 
 // Command runs a command, which may have a query, and decodes its JSON into answer.
-func (a *Admin) Command(ctx context.Context, method, command string, answer any) error {
+func (a *AdminClient) Command(ctx context.Context, method, command string, answer any) error {
 	body, err := a.Fetch(ctx, method, a.CommandPath(command))
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func errorIn(body []byte) string {
 	return answer.Error
 }
 
-func (a *Admin) send(ctx context.Context, method, path, authorization string) (*http.Response, error) {
+func (a *AdminClient) send(ctx context.Context, method, path, authorization string) (*http.Response, error) {
 	q, err := http.NewRequestWithContext(ctx, method, a.root+path, nil)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (a *Admin) send(ctx context.Context, method, path, authorization string) (*
 
 // authorization returns the value of the Authorization header: the first credential of --auth, or a Kerberos ticket
 // over HTTPS, or else "ip", which makes the server identify the caller by its address and certificate.
-func (a *Admin) authorization() (string, error) {
+func (a *AdminClient) authorization() (string, error) {
 	if len(a.id.Auth) > 0 {
 		auth := a.id.Auth[0]
 		if hasPassword(auth) && !a.verified {

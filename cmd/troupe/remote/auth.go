@@ -16,31 +16,31 @@ import (
 	"troupe/actors/properties"
 )
 
-// AuthVariable is the environment variable with credentials.
-const AuthVariable = "TROUPE_AUTH"
+// AuthEnvVar is the environment variable with credentials.
+const AuthEnvVar = "TROUPE_AUTH"
 
 // AuthFlags are the flags --auth and --auth-file, which take credentials as scheme:credential. A password on the
 // command line is visible to other users, so it can also come from a file, the environment or a prompt.
 type AuthFlags struct {
-	Values []string
-	file   string
+	Credentials []string
+	file        string
 }
 
 // Bind adds the flags to a command. The string argument is help text that says what the credentials are for.
 func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
-	cmd.Flags().StringArrayVar(&a.Values, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
-	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with such credentials, one per line; or set $"+AuthVariable)
+	cmd.Flags().StringArrayVar(&a.Credentials, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
+	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with such credentials, one per line; or set $"+AuthEnvVar)
 }
 
 // Read returns the credentials. It prompts at the terminal for missing passwords.
 func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
-	all = slices.Clone(a.Values)
+	all = slices.Clone(a.Credentials)
 	if slices.ContainsFunc(all, func(one string) bool { return !strings.Contains(one, ":") && one != "ip" && one != "x509" }) {
 		return nil, Errorf(Usage, "--auth: %w", errNoScheme)
 	}
 	if len(all) == 0 && a.file == "" {
-		if all, err = parseCredentials(os.Getenv(AuthVariable)); err != nil {
-			return nil, Errorf(Usage, "$%s: %w", AuthVariable, err)
+		if all, err = parseCredentials(os.Getenv(AuthEnvVar)); err != nil {
+			return nil, Errorf(Usage, "$%s: %w", AuthEnvVar, err)
 		}
 	}
 	if a.file != "" {
@@ -105,7 +105,7 @@ func promptPassword(errs io.Writer, prompt string) (string, error) {
 	in := int(os.Stdin.Fd())
 	before, err := term.GetState(in)
 	if err != nil {
-		return "", errors.New("the password is missing, and there is no terminal to ask for it: use --auth-file or $" + AuthVariable)
+		return "", errors.New("the password is missing, and there is no terminal to ask for it: use --auth-file or $" + AuthEnvVar)
 	}
 	signals, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGHUP)

@@ -1,11 +1,11 @@
 // Package remote is shared by all commands that talk to a running server: the flags for TLS and
-// authentication (Flags), a client of the admin server (Admin), and the error codes of --json (CodeOf).
+// authentication (Flags), a client of the admin server (AdminClient), and the error codes of --json (CodeOf).
 //
 // A command binds Flags, calls Resolve once, and connects with the Identity:
 //
 //	id, err := flags.Resolve(cmd.ErrOrStderr())
 //	options, addAuth := id.ClientOptions()  // the client port
-//	admin, err := id.LocalAdmin(ctx, cfg) // or id.AdminAt(url)
+//	admin, err := id.LocalAdminClient(ctx, cfg) // or id.AdminClientAt(url)
 //
 // A password should be sent only to a server that is authenticated, by TLS or by its local socket.
 // Otherwise the Identity prints a warning.

@@ -33,7 +33,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	f.Metrics.Mailboxes.Store(&mailboxes)
 	f.SetServer(s)
 	o := httpapi.Options{Info: f, TreeStats: s.Describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, Audit: note, Log: log,
-		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership, LogControl: j.Control}
+		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership, LogControl: j.LevelControl}
 	stopReading := func() {}
 	if path != "" {
 		r := &reloader{path: path, facts: f, server: s, slowSync: &slowSync, log: log}

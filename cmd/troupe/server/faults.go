@@ -38,7 +38,7 @@ import (
 //	delay KIND MS    for a second, each message to actors of a kind takes MS milliseconds longer
 //	drop KIND N      the next N messages to actors of a kind are lost
 //
-// KIND is one of the actors in the supervision tree (package actors), or inject.KindPeerFrame.
+// KIND is one of the actors in the supervision tree (package actors), or inject.KindPeerMessage.
 const faultsVariable = "TROUPE_FAULTS"
 
 // faults injects faults into this server on command, if faultsVariable is set.
@@ -114,7 +114,7 @@ func (f *faults) execute(words []string, then *func()) error {
 	case "disk":
 		if at(1) == "lose" {
 			*then = func() { _ = syscall.Kill(os.Getpid(), syscall.SIGKILL) } // can't fail
-			return f.device.LosePower()
+			return f.device.PowerLossOnRealFiles()
 		}
 		return f.injectDiskFault(at(1), at(2))
 	case "clock":

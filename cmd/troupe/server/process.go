@@ -62,10 +62,10 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	if err == nil {
 		return nil
 	}
-	err = p.log.WithKeyNames(config.ExplainPermission(err))
+	err = p.log.TranslateConfigKeys(config.ExplainPermission(err))
 	switch { // log first: a user who sees the error may check the log at once
 	case p.LogPath == "":
-	case errors.Is(err, daemon.ErrRunning): // the log file may belong to the running server
+	case errors.Is(err, daemon.ErrAlreadyRunning): // the log file may belong to the running server
 		p.log.Warn().Str("code", "already_running").Err(err).Msg("not starting: another server is using this data directory")
 	default:
 		p.log.Error().Str("code", "server_failed").Err(err).Msg("the server has exited with an error")
@@ -86,7 +86,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	if err != nil {
 		return err
 	}
-	p.log.UseKeyNamesOf(cfg)
+	p.log.SetConfigFormat(cfg)
 	restrictUmask(cfg.Keeper.Umask)
 	if err := datadir.Create(cfg); err != nil {
 		return err
@@ -105,8 +105,8 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	p.log.LogCrashOutput(p.LogPath)
 	defer p.log.LogCrashOutput(p.LogPath) // after this, the stdout/stderr file stays empty unless this server crashes
 	logStartup(p.log.Logger, p.ConfigPath, cfg, warnings)
-	if backup.ActivationInProgress(cfg) {
-		aside, err := backup.FinishActivation(cfg)
+	if backup.RestoreActivationPending(cfg) {
+		aside, err := backup.FinishRestoreActivation(cfg)
 		if err == nil {
 			cfg, _, err = p.LoadConfig() // reload the configuration: a self-managed server's id is part of the restored data
 		}
@@ -115,7 +115,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 		}
 		p.log.Warn().Str("code", "restore_finished").Strs("earlierData", aside).Msg("finished an interrupted restore: this server now has the backup's data")
 	}
-	if err := backup.RemoveStaging(cfg); err != nil {
+	if err := backup.RemoveStagedRestore(cfg); err != nil {
 		p.log.Warn().Str("code", "restore_cleanup_failed").Err(err).Msg("cannot remove the staging files of an interrupted restore")
 	}
 	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // damage is detected and handled when the server starts
@@ -123,7 +123,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	}
 	for {
 		err = p.serve(ctx, cfg, restore)
-		if !errors.Is(err, replica.ErrJoined) {
+		if !errors.Is(err, replica.ErrRestartAsMember) {
 			return errors.Join(err, pid.Release())
 		}
 		if cfg, _, err = p.LoadConfig(); err != nil {
@@ -138,11 +138,11 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	started, log := time.Now(), p.log.Logger
-	limit := memory.ApplyLimit()
+	limit := memory.SetGoMemoryLimit()
 	log.Info().Str("code", "memory_limit_set").Int64("bytes", limit.Bytes).Str("from", limit.Source).Msg("Go memory limit set")
 	var serves atomic.Bool
 	go goruntime.TuneGC(ctx, &serves)
-	go goruntime.KeepSpareProcs(ctx)
+	go goruntime.KeepGOMAXPROCSAboveCPUs(ctx)
 	var f faults
 	disk, err := f.open()
 	if err != nil {
@@ -159,7 +159,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	var facts *monitor.ServerInfo
 	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(), actors.Options{Log: log, Persistence: disk, Audit: tell, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 		status.metrics, facts = m, monitor.New(cfg, m)
-		return &fourletter.Words{ServerInfo: facts, Audit: note}
+		return &fourletter.Handler{ServerInfo: facts, Audit: note}
 	}})
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -199,7 +199,7 @@ func (p *Process) feedWatchdog(ctx context.Context, s *actors.Server) {
 // watch reports changes of the server's state. It returns true if the server was asked to stop, and false if it has
 // failed.
 func (p *Process) watch(ctx context.Context, cfg *config.Config, s *actors.Server, status *statusReporter, started time.Time, serves *atomic.Bool) (asked bool) {
-	more, look := time.NewTicker(daemon.StartupExtension/3), time.NewTicker(statusPollInterval)
+	more, look := time.NewTicker(daemon.StartTimeoutExtension/3), time.NewTicker(statusPollInterval)
 	defer more.Stop()
 	defer look.Stop()
 	ready, serving := s.Serving(), s.Serving()
@@ -212,7 +212,7 @@ func (p *Process) watch(ctx context.Context, cfg *config.Config, s *actors.Serve
 	for {
 		select {
 		case <-more.C:
-			p.notices.ExtendStartup()
+			p.notices.ExtendStartTimeout()
 		case <-look.C:
 			status.report()
 		case <-ready:

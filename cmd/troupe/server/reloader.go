@@ -106,7 +106,7 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.facts.Config.Certificates().Reload()
+	r.facts.Config.LoadedCertificates().Reload()
 	next, changed, ok := r.load(cause)
 	if r.checkCertificates(time.Now()); !ok {
 		return nil, nil, r.refused
@@ -166,8 +166,8 @@ func (r *reloader) fileStates() string {
 
 // checkCertificates publishes the status of the credentials, and logs the certificates that have expired or will soon.
 func (r *reloader) checkCertificates(now time.Time) {
-	all, refused := r.facts.Config.Certificates().LoadedCertificates()
-	state := monitor.CheckExpiry(all, now)
+	all, refused := r.facts.Config.LoadedCertificates().LoadedCertificates()
+	state := monitor.CheckCertificateExpiry(all, now)
 	state.ReloadErr = errors.Join(r.refused, refused)
 	r.facts.CredentialStatus.Store(&state)
 	reported := make(map[string]time.Time)
@@ -235,12 +235,12 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 // unreadable.
 func valuesIn(path string) map[string]string {
 	values := make(map[string]string)
-	all, err := config.FileValues(path)
+	all, err := config.ReadFileSettings(path)
 	if err != nil {
 		return values
 	}
 	for _, v := range all {
-		if !isReloaded(v.Name) {
+		if !isReloaded(v.ZooCfgKey) {
 			values[v.Key] = v.Text
 		}
 	}

@@ -29,7 +29,7 @@ func (s *statusReporter) report() {
 	switch role {
 	case "":
 		now = "serves no clients: " + told
-	case metrics.ReadOnly:
+	case metrics.RoleReadOnly:
 		now = "serves only reads: " + told
 	}
 	if now == s.last || role == "" && told == "" {

@@ -22,8 +22,8 @@ func exportTraces(f *monitor.ServerInfo, log zerolog.Logger) (end func()) {
 	}
 	failed := log.Sample(&zerolog.BurstSampler{Burst: 1, Period: traceWarningInterval})
 	e, err := traces.New(traces.Options{Endpoint: c.Traces.Endpoint, Version: f.Version,
-		Server: net.JoinHostPort(c.ClientAddress, strconv.Itoa(c.ClientPort)),
-		Failed: func(err error) {
+		ServerName: net.JoinHostPort(c.ClientAddress, strconv.Itoa(c.ClientPort)),
+		OnExportError: func(err error) {
 			failed.Warn().Str("code", "trace_export_failed").Err(err).Msg("traces could not be exported")
 		}})
 	if err != nil {

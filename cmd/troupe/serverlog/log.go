@@ -19,10 +19,10 @@ import (
 // Log is the server's logger, with its destination.
 type Log struct {
 	zerolog.Logger
-	file        *logfile.File // nil for the standard error
-	terminal    io.Writer     // the standard error, if it is a terminal; else nil
-	keeperNames *keeperNames
-	Control     *logs.Control
+	file         *logfile.File // nil for the standard error
+	terminal     io.Writer     // the standard error, if it is a terminal; else nil
+	keeperNames  *keeperNames
+	LevelControl *logs.Control
 }
 
 // Open opens the log: the file at path, or w if path is "". Lines are text on a terminal, and JSON
@@ -46,7 +46,7 @@ func Open(path string, w io.Writer, level zerolog.Level) (Log, error) {
 		w = plainLines{w}
 	}
 	j.keeperNames = &keeperNames{w: w}
-	j.Logger, j.Control = logs.New(j.keeperNames, level)
+	j.Logger, j.LevelControl = logs.New(j.keeperNames, level)
 	j.Logger = j.With().Timestamp().Logger()
 	return j, nil
 }
@@ -56,7 +56,7 @@ type plainLines struct{ io.Writer }
 
 // Write implements io.Writer.
 func (w plainLines) Write(line []byte) (int, error) {
-	if _, err := io.WriteString(w.Writer, cli.PlainJSON(string(line))); err != nil {
+	if _, err := io.WriteString(w.Writer, cli.EscapeJSONForTerminal(string(line))); err != nil {
 		return 0, err
 	}
 	return len(line), nil
@@ -70,10 +70,14 @@ func PrintWarnings(w io.Writer, warnings []config.Warning) {
 }
 
 // HidesWarnings reports whether the log goes to a terminal at a level above warn.
-func (j *Log) HidesWarnings() bool { return j.terminal != nil && !j.Control.Sample(zerolog.WarnLevel) }
+func (j *Log) HidesWarnings() bool {
+	return j.terminal != nil && !j.LevelControl.Sample(zerolog.WarnLevel)
+}
 
-// UseKeyNamesOf makes later messages name settings as cfg's file does, which matters for a Keeper configuration.
-func (j *Log) UseKeyNamesOf(cfg *config.Config) { j.keeperNames.use(cfg) }
+// SetConfigFormat makes later messages name settings as cfg's file does, which matters for a Keeper configuration.
+func (j *Log) SetConfigFormat(cfg *config.Config) { j.keeperNames.use(cfg) }
 
-// WithKeyNames rewords an error with ClickHouse Keeper's key names, if the server has a Keeper configuration.
-func (j *Log) WithKeyNames(err error) error { return WithConfigKeyNames(j.keeperNames.config(), err) }
+// TranslateConfigKeys rewords an error with ClickHouse Keeper's key names, if the server has a Keeper configuration.
+func (j *Log) TranslateConfigKeys(err error) error {
+	return TranslateConfigKeys(j.keeperNames.config(), err)
+}

@@ -81,12 +81,12 @@ func (j *Log) LogCrashOutput(logPath string) {
 	if logPath == "" {
 		return
 	}
-	text, err := daemon.DrainOutput(logPath)
+	text, err := daemon.ReadAndTruncateStdout(logPath)
 	if err != nil {
 		j.Warn().Str("code", "previous_output_unreadable").Err(err).Msg("cannot move the previous server's stdout and stderr into the log")
 	}
 	if text = strings.TrimSpace(text); text != "" {
-		j.Error().Str("code", "previous_output_found").Str("file", daemon.OutFilePath(logPath)).Msg("the previous server wrote to stdout or stderr, probably because it crashed")
+		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).Msg("the previous server wrote to stdout or stderr, probably because it crashed")
 		j.logParagraphs(text, "output of a server")
 	}
 }

@@ -89,7 +89,7 @@ func (a *applier) write(ctx context.Context, stage string, steps []*step) error 
 
 // batchLength returns how many of the next steps go into one multi.
 func (a *applier) batchLength(steps []*step) int {
-	if steps[0].writesACL() && !a.CanRaiseCounters {
+	if steps[0].writesACL() && !a.PreservesVersions {
 		return 1 // ZooKeeper has no setACL in a multi
 	}
 	n, size := 1, steps[0].size()
@@ -113,7 +113,7 @@ func (a *applier) batchLength(steps []*step) int {
 // commit sends a batch until each of its steps is done or in conflict.
 func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 	replyLost := false // a multi whose reply was lost may have been committed
-	if !a.CanRaiseCounters && slices.ContainsFunc(batch, func(s *step) bool { return s.kind != createNode }) {
+	if !a.PreservesVersions && slices.ContainsFunc(batch, func(s *step) bool { return s.kind != createNode }) {
 		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // this server cannot check for conflicts inside the multi, so read the znodes first
 			return err
 		}
@@ -131,7 +131,7 @@ func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 			return nil
 		case lost(err):
 			if attempts++; attempts == maxAttempts {
-				return fmt.Errorf("write %s: %w; does the znode exceed the server's jute.maxbuffer?", Printable(batch[0].Path), err)
+				return fmt.Errorf("write %s: %w; does the znode exceed the server's jute.maxbuffer?", QuotePath(batch[0].Path), err)
 			}
 			if err := a.conn.reconnect(ctx); err != nil {
 				return fmt.Errorf("the connection was lost: %w", err)
@@ -157,7 +157,7 @@ func explain(err error, failed *step, batch []*step) error {
 	if failed == nil {
 		failed = batch[0]
 	}
-	return fmt.Errorf("write %s: %w", Printable(failed.Path), withHint(err, failed))
+	return fmt.Errorf("write %s: %w", QuotePath(failed.Path), withHint(err, failed))
 }
 
 func withHint(err error, failed *step) error {
@@ -244,7 +244,7 @@ func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, repl
 			}
 			if live.code == wire.NoNode {
 				a.gone[s.Path] = true
-			} else if s.kind == createNode && s.children > 0 && s.NextSequence > 0 && a.CanRaiseCounters {
+			} else if s.kind == createNode && s.children > 0 && s.NextSequence > 0 && a.PreservesVersions {
 				// Somebody else has created the parent. New sequential children must not collide with the restored ones.
 				rest = append(rest, &step{Node: s.Node, kind: raiseSequence, children: s.children})
 			}

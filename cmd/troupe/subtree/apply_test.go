@@ -96,7 +96,7 @@ func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
 		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"), open("/a/plain", "old")}, Options{})
 		p := must(NewPlan(ctx, c, []Node{open("/a/set", "wanted"), open("/a/recreated", "wanted"), {Path: "/a/acl", Data: []byte("wanted"), ACL: wire.ReadACL},
 			open("/a/deleted/x/y", "wanted"), open("/a/plain", "wanted"), open("/a/created", "wanted"), open("/a/created/x", "wanted")}, Options{Overwrite: true}))
-		p.CanRaiseCounters = canRaise // without it, only ZooKeeper's operations are sent
+		p.PreservesVersions = canRaise // without it, only ZooKeeper's operations are sent
 		must(c.conn.Multi(ctx, &wire.SetData{Path: "/a/set", Data: []byte("client"), Version: -1}, &wire.Delete{Path: "/a/deleted", Version: -1},
 			&wire.Delete{Path: "/a/recreated", Version: -1}, &wire.Delete{Path: "/a/acl", Version: -1}))
 		for _, path := range []string{"/a/recreated", "/a/acl", "/a/created"} {

@@ -105,7 +105,7 @@ func (c *Conn) identify(ctx context.Context) error {
 		return err
 	}
 	if c.troupe = features != 0; c.troupe {
-		_, err := c.conn.Do(ctx, &wire.GetKind{Path: "/"})
+		_, err := c.conn.Do(ctx, &wire.GetNodeKind{Path: "/"})
 		if c.kinds = !errors.Is(err, wire.Unimplemented) && !lost(err); !c.kinds {
 			return c.reconnect(ctx) // earlier Troupe releases close the connection when they receive getKind
 		}
@@ -125,19 +125,19 @@ func (c *Conn) Close() {
 	_ = c.conn.Close(ctx) // ignore the error: the session has no ephemerals, and expires anyway
 }
 
-// Zxid returns the latest zxid that the connection has seen.
-func (c *Conn) Zxid() wire.Zxid { return c.conn.LastZxid() }
+// LastZxid returns the latest zxid that the connection has seen.
+func (c *Conn) LastZxid() wire.Zxid { return c.conn.LastZxid() }
 
-// SupportsGetKind reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
-func (c *Conn) SupportsGetKind() bool { return c.kinds }
+// DetectsContainerAndTTLNodes reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
+func (c *Conn) DetectsContainerAndTTLNodes() bool { return c.kinds }
 
-// CanRaiseCounters reports whether the ensemble supports Troupe's request that raises a znode's versions and sequence
+// SupportsSettingVersions reports whether the ensemble supports Troupe's request that raises a znode's versions and sequence
 // counter. It probes with a multi that changes nothing.
-func (c *Conn) CanRaiseCounters(ctx context.Context) (bool, error) {
+func (c *Conn) SupportsSettingVersions(ctx context.Context) (bool, error) {
 	if c.keeper { // Keeper closes the connection on an unknown operation
 		return false, nil
 	}
-	code, err := c.probe(ctx, &wire.RaiseCounters{Path: "/"})
+	code, err := c.probe(ctx, &wire.RaiseVersions{Path: "/"})
 	return code == wire.OK || code == wire.NoAuth || code == wire.NoNode, err
 }
 
@@ -257,7 +257,7 @@ func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
 			s.data, s.stat, s.acl = data.Data, data.Stat, acl.ACL
 		}
 		if s.code != wire.OK && s.code != wire.NoNode && s.code != wire.NoAuth {
-			return nil, fmt.Errorf("read %s: %w", Printable(paths[i]), s.code)
+			return nil, fmt.Errorf("read %s: %w", QuotePath(paths[i]), s.code)
 		}
 	}
 	return states, nil
@@ -276,5 +276,5 @@ func (c *Conn) reserved(path string) bool {
 	if c.opts.Chroot != "" {
 		path = Rebase(path, "/", c.opts.Chroot)
 	}
-	return IsReserved(path) || c.keeper && IsWithin(path, "/keeper")
+	return IsSystemPath(path) || c.keeper && IsWithin(path, "/keeper")
 }

@@ -45,7 +45,7 @@ func FuzzText_RoundTrips(f *testing.F) {
 			edited.WriteString(strings.TrimRight(line, " \t\n") + "\r\n")
 		}
 		for _, content := range [][]byte{text, []byte(edited.String())} {
-			got, err := Read(content)
+			got, err := ParseExport(content)
 			for i := range got {
 				got[i].Line = 0
 			}
@@ -58,7 +58,7 @@ func FuzzText_RoundTrips(f *testing.F) {
 
 func TestExportFormat_SampleRoundTrips(t *testing.T) {
 	want := must(os.ReadFile("testdata/sample.yaml"))
-	if got := export(t, must(Read(want))...); !bytes.Equal(got, want) {
+	if got := export(t, must(ParseExport(want))...); !bytes.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -90,7 +90,7 @@ func TestRead_ErrorHasLineNumber(t *testing.T) {
 		"/a:\n  acl: world:anyone:r,ip:1.1.1.1:r": "line 2: invalid ACL id",
 		firstLine + "\n" + good:                   "line 3: the file is truncated",
 	} {
-		if _, err := Read([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := ParseExport([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
@@ -102,7 +102,7 @@ func TestRead_ErrorLineNumberIsCorrectInLargeFile(t *testing.T) {
 		nodes = append(nodes, open(fmt.Sprint("/n", i), strings.Repeat("x", 1<<20)))
 	}
 	text := append(export(t, nodes...), "/n0:\n"...)
-	_, err := Read(text)
+	_, err := ParseExport(text)
 	if got, _ := errors.AsType[*LineError](err); got == nil || got.Line != bytes.Count(text, []byte("\n")) {
 		t.Errorf("got %v, want an error in the last line", err)
 	}

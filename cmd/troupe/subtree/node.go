@@ -1,6 +1,6 @@
 // Package subtree copies znodes over the client protocol while an ensemble serves. It works with any ZooKeeper-protocol server.
 //
-//	Conn.Walk, Read, or a backup -> []Node -> NewPlan -> Plan.Apply
+//	Conn.Walk, ParseExport, or a backup -> []Node -> NewPlan -> Plan.Apply
 //	Conn.Walk -> Writer
 //
 // Applying a plan deletes nothing, and every write is conditional on the state that the plan has seen. It is not atomic, but
@@ -29,9 +29,9 @@ type Node struct {
 	// Czxid, unless 0, is the czxid of the original znode. If that znode still exists on the server, its counters are
 	// not raised.
 	Czxid wire.Zxid
-	// IsAncestor marks a znode above the subtree. It is created if it is missing, and never overwritten.
-	IsAncestor bool
-	Line       int // the line in the export file, for errors; 0 if the node is not from a file
+	// IsAboveSubtree marks a znode above the subtree. It is created if it is missing, and never overwritten.
+	IsAboveSubtree bool
+	Line           int // the line in the export file, for errors; 0 if the node is not from a file
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }
@@ -50,8 +50,10 @@ func Rebase(path, from, to string) string {
 	return strings.TrimSuffix(to, "/") + path[len(strings.TrimSuffix(from, "/")):]
 }
 
-// IsReserved reports whether a path is a system znode, such as /zookeeper, which is never copied.
-func IsReserved(path string) bool { return IsWithin(path, "/zookeeper") || znode.IsVirtual(path) }
+// IsSystemPath reports whether a path is a system znode, such as /zookeeper, which is never copied.
+func IsSystemPath(path string) bool {
+	return IsWithin(path, "/zookeeper") || znode.IsKeeperVirtualPath(path)
+}
 
 // ChildPath returns the path of a znode's child.
 func ChildPath(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
@@ -77,8 +79,8 @@ func comparePaths(a, b string) int {
 	return len(a) - len(b)
 }
 
-// Printable returns a path that is safe to print: quoted if it has non-printing characters.
-func Printable(path string) string {
+// QuotePath returns a path that is safe to print: quoted if it has non-printing characters.
+func QuotePath(path string) string {
 	if strings.ContainsFunc(path, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(path)
 	}

@@ -19,9 +19,9 @@ type Options struct {
 	Overwrite bool
 	// UnchangedSince, unless 0, protects znodes that were created, and data that were written, after this zxid.
 	UnchangedSince wire.Zxid
-	// Protected reports whether a path must be neither created nor overwritten, in addition to those that
+	// SkipPath reports whether a path must be neither created nor overwritten, in addition to those that
 	// UnchangedSince protects. It may be nil.
-	Protected func(path string) bool
+	SkipPath func(path string) bool
 	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence: it is raised to that value minus
 	// the number of children to be created. Otherwise it is raised to Node.NextSequence first, so that clients may add
 	// sequential children meanwhile.
@@ -36,11 +36,11 @@ type Action string
 
 // These are the actions that a plan can take on a znode.
 const (
-	Create    Action = "create"
-	Overwrite Action = "overwrite"
-	Adjust    Action = "adjust" // raise a version or sequence counter, or replace a temporary ACL with the final one
-	Differs   Action = "differs"
-	Skip      Action = "skip"
+	Create              Action = "create"
+	Overwrite           Action = "overwrite"
+	AdjustVersionsOrACL Action = "adjust" // raise a version or sequence counter, or replace a temporary ACL with the final one
+	DiffersButKept      Action = "differs"
+	Skip                Action = "skip"
 )
 
 // Change describes what a plan will do to one znode.
@@ -56,9 +56,9 @@ type Plan struct {
 	Zxid           wire.Zxid
 	Changes        []Change
 	UnchangedCount int
-	// CanRaiseCounters reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
+	// PreservesVersions reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
 	// start at 0 in the copies.
-	CanRaiseCounters bool
+	PreservesVersions bool
 
 	conn    *Conn
 	opts    Options
@@ -74,13 +74,13 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 	if err != nil {
 		return nil, err
 	}
-	if p.CanRaiseCounters, err = conn.CanRaiseCounters(ctx); err != nil {
+	if p.PreservesVersions, err = conn.SupportsSettingVersions(ctx); err != nil {
 		return nil, err
 	}
 	if _, err := conn.read(ctx, []wire.Request{&wire.Sync{Path: "/"}}); err != nil {
 		return nil, err
 	}
-	p.Zxid = conn.Zxid()
+	p.Zxid = conn.LastZxid()
 	o.Progress.Start("Comparing", int64(len(all)), "znodes")
 	defer o.Progress.Stop()
 	parents := make(map[string]*parent)
@@ -117,13 +117,13 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 		case !p.conn.validPath(n.Path):
 			return nil, fmt.Errorf("%q is not a valid path", n.Path)
 		case p.conn.reserved(n.Path):
-			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", Printable(n.Path))
+			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", QuotePath(n.Path))
 		case n.Path == last:
-			return nil, fmt.Errorf("%s is listed twice", Printable(n.Path))
+			return nil, fmt.Errorf("%s is listed twice", QuotePath(n.Path))
 		}
 		first := len(all)
 		for up := parentOf(n.Path); up != "" && up != "/" && !IsWithin(last, up); up = parentOf(up) {
-			all = slices.Insert(all, first, &Node{Path: up, ACL: n.ACL, IsAncestor: true})
+			all = slices.Insert(all, first, &Node{Path: up, ACL: n.ACL, IsAboveSubtree: true})
 		}
 		all, last = append(all, n), n.Path
 	}
@@ -149,7 +149,7 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	case live.stat.EphemeralOwner != 0:
 		note(Skip, "an ephemeral znode has this path now")
 	case live.code == wire.NoAuth:
-		if !n.IsAncestor {
+		if !n.IsAboveSubtree {
 			note(Skip, "it exists, and its ACL forbids reading it")
 		}
 		return nil
@@ -169,18 +169,18 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 }
 
 // protected reports whether a znode must be left alone: a client has written it after Options.UnchangedSince, or
-// Options.Protected forbids writing it. A later write that stored the wanted data does not count, because it came from
+// Options.SkipPath forbids writing it. A later write that stored the wanted data does not count, because it came from
 // an interrupted run, which may not have set the ACL yet.
 func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
 	since := p.opts.UnchangedSince
-	return since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since) || p.opts.Protected != nil && p.opts.Protected(n.Path)
+	return since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since) || p.opts.SkipPath != nil && p.opts.SkipPath(n.Path)
 }
 
 // compare plans the writes for a znode that already exists on the server.
 func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *parent) {
 	before := len(p.Changes)
 	staged := isStaging(live.acl, n.ACL)
-	data, acl := !n.IsAncestor && !bytes.Equal(live.data, n.Data), !n.IsAncestor && !staged && !sameACL(live.acl, n.ACL)
+	data, acl := !n.IsAboveSubtree && !bytes.Equal(live.data, n.Data), !n.IsAboveSubtree && !staged && !sameACL(live.acl, n.ACL)
 	var what []string
 	if data {
 		what = append(what, fmt.Sprintf("data (%d bytes now, %d wanted)", len(live.data), len(n.Data)))
@@ -191,7 +191,7 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *p
 	switch detail := strings.Join(what, ", "); {
 	case detail == "":
 	case !p.opts.Overwrite:
-		note(Differs, detail)
+		note(DiffersButKept, detail)
 	case p.protected(n, live, data):
 		note(Skip, "changed after the plan")
 	default:
@@ -203,15 +203,15 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *p
 		}
 	}
 	if staged {
-		note(Adjust, "finish the ACL of an interrupted run")
+		note(AdjustVersionsOrACL, "finish the ACL of an interrupted run")
 		p.aclLast = append(p.aclLast, &step{Node: n, kind: finishACL, seen: live.stat})
 	}
-	if now := p.conn.sequence(live.stat); p.CanRaiseCounters && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxCounter(now, n.NextSequence) != now {
-		note(Adjust, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
+	if now := p.conn.sequence(live.stat); p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now {
+		note(AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
 		self = &parent{step: &step{Node: n, kind: raiseSequence}}
 		p.writes = append(p.writes, self.step)
 	}
-	if len(p.Changes) == before && !n.IsAncestor {
+	if len(p.Changes) == before && !n.IsAboveSubtree {
 		p.UnchangedCount++
 	}
 	return self
@@ -235,14 +235,14 @@ const maxListed = 20
 
 // Print writes the plan in human-readable form.
 func (p *Plan) Print(w io.Writer) {
-	for _, a := range []Action{Create, Overwrite, Adjust, Differs, Skip} {
+	for _, a := range []Action{Create, Overwrite, AdjustVersionsOrACL, DiffersButKept, Skip} {
 		n := 0
 		for _, c := range p.Changes {
 			if c.Action != a {
 				continue
 			}
 			if n++; n <= maxListed || p.opts.Verbose {
-				fmt.Fprintf(w, "  %-9s  %s%s\n", a, Printable(c.Path), strings.TrimSuffix(": "+c.Detail, ": "))
+				fmt.Fprintf(w, "  %-9s  %s%s\n", a, QuotePath(c.Path), strings.TrimSuffix(": "+c.Detail, ": "))
 			}
 		}
 		if n > maxListed && !p.opts.Verbose {
@@ -250,5 +250,5 @@ func (p *Plan) Print(w io.Writer) {
 		}
 	}
 	fmt.Fprintf(w, "Plan: %d to create, %d to overwrite, %d to adjust, %d differing and kept, %d skipped, %d identical. Nothing is deleted.\n",
-		p.Count(Create), p.Count(Overwrite), p.Count(Adjust), p.Count(Differs), p.Count(Skip), p.UnchangedCount)
+		p.Count(Create), p.Count(Overwrite), p.Count(AdjustVersionsOrACL), p.Count(DiffersButKept), p.Count(Skip), p.UnchangedCount)
 }

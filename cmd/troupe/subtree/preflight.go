@@ -89,7 +89,7 @@ func (p *Plan) checkSizes(ctx context.Context) error {
 }
 
 func (s *step) refused(why error) error {
-	text := fmt.Sprintf("the server would refuse %s: %v. Nothing was written", Printable(s.Path), why)
+	text := fmt.Sprintf("the server would refuse %s: %v. Nothing was written", QuotePath(s.Path), why)
 	if s.Line > 0 {
 		return &LineError{s.Line, text}
 	}

@@ -24,7 +24,7 @@ type entry struct {
 // consistent snapshot: it may contain concurrent writes.
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
 	if c.reserved(root) {
-		return fmt.Errorf("%s is reserved for the server and cannot be copied", Printable(root))
+		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
 	for stack := []*entry{{Node: Node{Path: root}}}; len(stack) > 0; {
 		e := stack[len(stack)-1]
@@ -36,7 +36,7 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 		stack[len(stack)-1] = nil
 		stack = stack[:len(stack)-1]
 		if e.deleted && e.Path == root {
-			return fmt.Errorf("%s: %w", Printable(root), wire.NoNode)
+			return fmt.Errorf("%s: %w", QuotePath(root), wire.NoNode)
 		}
 		if e.deleted {
 			continue
@@ -86,14 +86,14 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			continue
 		}
 		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, masked) {
-			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and ADMIN if its ACL has passwords. Authenticate with --auth, for example as the super user", Printable(e.Path), wire.NoAuth)
+			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and ADMIN if its ACL has passwords. Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
 		}
 		e.Data, e.ACL, e.stat = s.data, s.acl, s.stat
 		e.Version, e.Aversion, e.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
 		if s.stat.EphemeralOwner != 0 {
 			e.Kind = wire.Ephemeral
 		} else if c.kinds {
-			requests, of = append(requests, &wire.GetKind{Path: e.Path}), append(of, e)
+			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
 		}
 		if s.stat.NumChildren > 0 || c.keeper { // some releases of Keeper miscount children
 			requests, of = append(requests, &wire.GetChildren{Path: e.Path}), append(of, e)
@@ -105,7 +105,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 	}
 	for i, e := range of {
 		switch body := replies[i].body.(type) {
-		case *wire.KindReply:
+		case *wire.NodeKindReply:
 			e.Kind, e.TTL = body.Kind, body.TTL
 		case *wire.NamesReply:
 			slices.Sort(body.Names)
@@ -116,7 +116,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			}
 		default:
 			if e.deleted = true; replies[i].code != wire.NoNode {
-				return fmt.Errorf("read %s: %w", Printable(e.Path), replies[i].code)
+				return fmt.Errorf("read %s: %w", QuotePath(e.Path), replies[i].code)
 			}
 		}
 	}

@@ -14,15 +14,15 @@ import (
 
 // Package persistence exports and documents these errors.
 var (
-	ErrInUse         = errors.New("in use by another process")
-	ErrDamaged       = errors.New("damaged")
-	ErrUnmounted     = errors.New("not mounted")
-	ErrNewerFormat   = errors.New("newer format")
-	ErrFull          = errors.New("disk full")
-	ErrWriteFailed   = errors.New("stopped after a failed write")
-	ErrTrimmed       = errors.New("trimmed")
-	ErrZooKeeperData = errors.New("data of Apache ZooKeeper")
-	ErrClosed        = errors.New("closed")
+	ErrInUse                   = errors.New("in use by another process")
+	ErrDamaged                 = errors.New("damaged")
+	ErrUnmounted               = errors.New("not mounted")
+	ErrNewerFormat             = errors.New("newer format")
+	ErrDiskFull                = errors.New("disk full")
+	ErrWriteFailed             = errors.New("stopped after a failed write")
+	ErrLogTrimmed              = errors.New("trimmed")
+	ErrUnimportedZooKeeperData = errors.New("data of Apache ZooKeeper")
+	ErrClosed                  = errors.New("closed")
 )
 
 // operatorError is an error worded for operators. It has a full message, the sentinel errors that it matches, and the
@@ -60,14 +60,14 @@ func (e *DamageError) Description() string {
 }
 
 func (e *DamageError) Error() string {
-	return e.Description() + "; run 'troupe repair' with this server's zoo.cfg. " + RestoreAdvice
+	return e.Description() + "; run 'troupe repair' with this server's zoo.cfg. " + UseBackupAdvice
 }
 
 func (e *DamageError) Unwrap() []error { return []error{e.Cause, ErrDamaged} }
 
-// RestoreAdvice is appended to damage errors: copying a running server's files is the most common cause other than a
+// UseBackupAdvice is appended to damage errors: copying a running server's files is the most common cause other than a
 // faulty disk.
-const RestoreAdvice = "If these files were copied from a running server, use 'troupe backup' instead"
+const UseBackupAdvice = "If these files were copied from a running server, use 'troupe backup' instead"
 
 // NewDamageError returns an ErrDamaged for dir.
 func NewDamageError(dir string, cause error) error { return &DamageError{dir, cause} }
@@ -78,12 +78,12 @@ func NewerFormat(dir, found string) error {
 		"run that version, or a later one", dir, found), []error{ErrNewerFormat}, nil}
 }
 
-// WriteFailed returns an ErrWriteFailed for dir. It also matches ErrFull if cause is a full disk, and ErrDamaged if
+// WriteFailed returns an ErrWriteFailed for dir. It also matches ErrDiskFull if cause is a full disk, and ErrDamaged if
 // cause is corruption.
 func WriteFailed(dir string, cause error) error {
-	if IsFull(cause) {
+	if IsDiskFull(cause) {
 		return &operatorError{fmt.Sprintf("no space is left for %s: free some and start again; "+
-			"nothing acknowledged is lost: %v", dir, cause), []error{ErrWriteFailed, ErrFull}, cause}
+			"nothing acknowledged is lost: %v", dir, cause), []error{ErrWriteFailed, ErrDiskFull}, cause}
 	}
 	if IsCorrupted(cause) { // LevelDB stops writing when a compaction finds corruption
 		return &operatorError{NewDamageError(dir, cause).Error(), []error{ErrWriteFailed}, NewDamageError(dir, cause)}
@@ -99,7 +99,7 @@ func WrapOpen(dir string, err error) error {
 		return err
 	case errors.Is(err, syscall.EAGAIN), errors.Is(err, storage.ErrLocked):
 		return InUse(dir, err)
-	case IsFull(err):
+	case IsDiskFull(err):
 		return WriteFailed(dir, err)
 	case IsCorrupted(err):
 		return NewDamageError(dir, err)
@@ -116,12 +116,12 @@ func WrapRead(dir string, err error) error {
 	return fmt.Errorf("read data directory %s: %w", dir, err)
 }
 
-// IsFull reports whether err is ENOSPC or EDQUOT: the disk is full, or a quota is exceeded.
-func IsFull(err error) bool {
+// IsDiskFull reports whether err is ENOSPC or EDQUOT: the disk is full, or a quota is exceeded.
+func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// IsCorrupted reports whether err indicates corrupt data: ErrBadBytes, a read that failed with EIO, or one of LevelDB's
+// IsCorrupted reports whether err indicates corrupt data: ErrCorrupt, a read that failed with EIO, or one of LevelDB's
 // two corruption types, which errors.Is does not match.
 func IsCorrupted(err error) bool {
 	var database *ldberrors.ErrCorrupted
@@ -129,15 +129,15 @@ func IsCorrupted(err error) bool {
 	if read, ok := errors.AsType[*os.PathError](err); ok && read.Op == "read" && errors.Is(read.Err, syscall.EIO) {
 		return true
 	}
-	return errors.As(err, &database) || errors.As(err, &files) || errors.Is(err, ErrBadBytes)
+	return errors.As(err, &database) || errors.As(err, &files) || errors.Is(err, ErrCorrupt)
 }
 
-// ErrBadBytes is wrapped by every corruption error that this package's own checks detect.
-var ErrBadBytes = errors.New("bad bytes")
+// ErrCorrupt is wrapped by every corruption error that this package's own checks detect.
+var ErrCorrupt = errors.New("bad bytes")
 
-// BadBytes returns an ErrBadBytes with a formatted message.
-func BadBytes(format string, args ...any) error {
-	return &operatorError{fmt.Sprintf(format, args...), []error{ErrBadBytes}, nil}
+// Corruptf returns an ErrCorrupt with a formatted message.
+func Corruptf(format string, args ...any) error {
+	return &operatorError{fmt.Sprintf(format, args...), []error{ErrCorrupt}, nil}
 }
 
 // New returns an error with the given message, for which errors.Is matches each of the given sentinel errors.

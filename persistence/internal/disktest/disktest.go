@@ -23,15 +23,15 @@ func NoSyncOptions() ldb.Options {
 	disk := faultfs.New(1, ldb.OpenFiles)
 	disk.IgnoreSync()
 	disk.IgnoreSyncDir()
-	return ldb.Options{Open: disk.Open, WriteBuffer: SmallBuffer}
+	return ldb.Options{Open: disk.Open, WriteBuffer: SmallWriteBuffer}
 }
 
-// SmallBuffer is the write buffer size for tests that open many databases: LevelDB zeroes the buffer at each opening.
-const SmallBuffer = 64 << 10
+// SmallWriteBuffer is the write buffer size for tests that open many databases: LevelDB zeroes the buffer at each opening.
+const SmallWriteBuffer = 64 << 10
 
 // InMemory returns options for a disk in memory.
 func InMemory(d *faultfs.Disk) ldb.Options {
-	return ldb.Options{Open: d.Open, Files: d, WriteBuffer: SmallBuffer}
+	return ldb.Options{Open: d.Open, Files: d, WriteBuffer: SmallWriteBuffer}
 }
 
 // ReadDir returns the content of all files in dir, except LevelDB's LOCK and LOG files.

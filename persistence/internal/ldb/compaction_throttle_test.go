@@ -38,7 +38,7 @@ func TestDisk_ThrottlesCompactions(t *testing.T) {
 		}
 		done := func() {}
 		if c.urgent {
-			done = d.WithoutPauses()
+			done = d.SuspendThrottling()
 		}
 		w.since = time.Now().Add(-time.Millisecond) // as if the writer had worked for a millisecond
 		began := w.since

@@ -25,8 +25,8 @@ type Options struct {
 	Files durable.FileSystem
 	// NoSync disables fsync.
 	NoSync bool
-	// SharedFailure is the first write failure, shared by all databases of a log. It may be nil.
-	SharedFailure *WriteFailure
+	// FirstWriteError is the first write failure, shared by all databases of a log. It may be nil.
+	FirstWriteError *WriteFailure
 	// OnLock is called once the directory is locked, and before LevelDB changes its files. It may be nil.
 	OnLock func(storage.Storage) error
 
@@ -36,9 +36,9 @@ type Options struct {
 	ManifestBytes int64 // size at which a snapshot database rewrites its LevelDB manifest
 }
 
-// Format is the latest disk format that this package reads. A database is written in the oldest format that can express
+// LatestFormat is the latest disk format that this package reads. A database is written in the oldest format that can express
 // it, so that a rollback stays possible.
-const Format = 4
+const LatestFormat = 4
 
 // FirstFormat is the format of a new database.
 const FirstFormat = 1
@@ -86,10 +86,10 @@ type DB struct {
 	LevelDB            *leveldb.DB
 	options            *opt.Options
 	Disk               *Disk
-	Write              *opt.WriteOptions
+	WriteOptions       *opt.WriteOptions
 	JournalTail        JournalTail // whether the last journal ended cleanly, or with a torn or corrupt write
 	Created            bool        // the database did not exist, and was created by this Open
-	MayHaveLostRecords bool        // acknowledged records may be missing: see SuspectMarker
+	MayHaveLostRecords bool        // acknowledged records may be missing: see DataLossMarker
 
 	mu        sync.Mutex
 	idle      sync.Cond // signaled when the last operation in progress ends
@@ -105,14 +105,14 @@ func Open(dir string, kind byte, o Options, lo *opt.Options) (*DB, error) {
 	if err != nil {
 		return nil, diskerr.WrapOpen(dir, err)
 	}
-	d := &DB{Dir: dir, Write: &opt.WriteOptions{Sync: !o.NoSync}}
+	d := &DB{Dir: dir, WriteOptions: &opt.WriteOptions{Sync: !o.NoSync}}
 	d.idle.L = &d.mu
 	readOnly := lo.ReadOnly
 	if o.OnLock != nil {
 		err = o.OnLock(s)
 	}
 	if err == nil {
-		err = d.start(s, kind, o.SharedFailure, lo)
+		err = d.start(s, kind, o.FirstWriteError, lo)
 	}
 	if err != nil {
 		return nil, errors.Join(diskerr.WrapOpen(dir, err), s.Close())
@@ -135,25 +135,25 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 	if d.Disk, err = NewDisk(s, failed, lo.WriteBuffer); err != nil {
 		return err
 	}
-	d.Disk.NoSync = !d.Write.Sync
+	d.Disk.NoSync = !d.WriteOptions.Sync
 	if lo.ReadOnly {
 		if err := d.Disk.CheckNoFileMissing(); err != nil {
 			return err
 		}
 	}
-	if d.JournalTail, err = Inspect(d.Disk); err != nil {
+	if d.JournalTail, err = InspectJournals(d.Disk); err != nil {
 		return err
 	}
-	if lo.ReadOnly && d.JournalTail.Tail != TailClean {
-		return diskerr.BadBytes("the database's journal is truncated or corrupt at the end")
+	if lo.ReadOnly && d.JournalTail.TailState != TailClean {
+		return diskerr.Corruptf("the database's journal is truncated or corrupt at the end")
 	}
 	if kind == KindLog && !lo.ReadOnly {
-		if err := d.markSuspicion(); err != nil {
+		if err := d.markDataLoss(); err != nil {
 			return err
 		}
 	}
 	lo.Strict = opt.DefaultStrict
-	if d.JournalTail.Tail == TailClean {
+	if d.JournalTail.TailState == TailClean {
 		lo.Strict |= opt.StrictJournal
 	}
 	if len(d.Disk.journalSizes) > 1 {
@@ -182,12 +182,12 @@ func (d *DB) RewriteManifest() error {
 		return nil
 	}
 	if err := d.LevelDB.Close(); err != nil {
-		d.Disk.Fail(err)
+		d.Disk.StopWrites(err)
 		return d.WriteFailure()
 	}
 	ldb, err := leveldb.Open(d.Disk, d.options)
 	if err != nil {
-		d.Disk.Fail(err)
+		d.Disk.StopWrites(err)
 		return d.WriteFailure()
 	}
 	d.LevelDB = ldb
@@ -205,10 +205,10 @@ func (d *DB) checkFormat(kind byte, writable bool) error {
 		return d.stampFormat(kind)
 	}
 	if len(v) != 5 || v[0] != kind {
-		return diskerr.NewDamageError(d.Dir, diskerr.BadBytes("format marker %x is not that of a database of kind %q", v, kind))
+		return diskerr.NewDamageError(d.Dir, diskerr.Corruptf("format marker %x is not that of a database of kind %q", v, kind))
 	}
-	if version := binary.BigEndian.Uint32(v[1:]); version > Format {
-		return diskerr.NewerFormat(d.Dir, fmt.Sprintf("format %d, this version reads %d", version, Format))
+	if version := binary.BigEndian.Uint32(v[1:]); version > LatestFormat {
+		return diskerr.NewerFormat(d.Dir, fmt.Sprintf("format %d, this version reads %d", version, LatestFormat))
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func (d *DB) stampFormat(kind byte) error {
 		return diskerr.WrapRead(d.Dir, err)
 	}
 	if full {
-		return diskerr.NewDamageError(d.Dir, diskerr.BadBytes("the format version is missing"))
+		return diskerr.NewDamageError(d.Dir, diskerr.Corruptf("the format version is missing"))
 	}
 	d.Created = true
 	b := new(leveldb.Batch)
@@ -244,8 +244,8 @@ func (d *DB) Commit(b *leveldb.Batch) error {
 	if err := d.WriteFailure(); err != nil {
 		return err
 	}
-	if err := d.LevelDB.Write(b, d.Write); err != nil {
-		d.Disk.Fail(err)
+	if err := d.LevelDB.Write(b, d.WriteOptions); err != nil {
+		d.Disk.StopWrites(err)
 		return d.WriteFailure()
 	}
 	return nil
@@ -303,7 +303,7 @@ func (d *DB) CompactRange(r util.Range) error {
 	if err == nil || errors.Is(err, leveldb.ErrClosed) && d.IsClosed() {
 		return nil // Close interrupted the compaction; a later one frees the remaining space
 	}
-	d.Disk.Fail(err)
+	d.Disk.StopWrites(err)
 	return d.WriteFailure()
 }
 
@@ -337,7 +337,7 @@ func (d *DB) EndOp() {
 	}
 }
 
-// IsClosed reports whether Close or Drain has been called.
+// IsClosed reports whether Close or WaitForPendingOps has been called.
 func (d *DB) IsClosed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -346,14 +346,14 @@ func (d *DB) IsClosed() bool {
 
 // Close closes the database. Long reads poll IsClosed, and stop.
 func (d *DB) Close() error {
-	if err := d.Drain(); err != nil {
+	if err := d.WaitForPendingOps(); err != nil {
 		return err
 	}
-	return d.Release()
+	return d.CloseAndUnlock()
 }
 
-// Drain refuses new operations and waits for those in progress.
-func (d *DB) Drain() error {
+// WaitForPendingOps refuses new operations and waits for those in progress.
+func (d *DB) WaitForPendingOps() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -366,14 +366,14 @@ func (d *DB) Drain() error {
 	return nil
 }
 
-// Release closes LevelDB and unlocks the directory, after Drain.
-func (d *DB) Release() error {
+// CloseAndUnlock closes LevelDB and unlocks the directory, after WaitForPendingOps.
+func (d *DB) CloseAndUnlock() error {
 	var err error
 	d.mu.Lock()
 	stuck := d.stuck
 	d.mu.Unlock()
 	if !stuck {
-		defer d.Disk.WithoutPauses()() // stop throttling, because LevelDB's Close waits for the running compaction
+		defer d.Disk.SuspendThrottling()() // stop throttling, because LevelDB's Close waits for the running compaction
 		err = d.LevelDB.Close()
 	}
 	if d.Disk.WriteFailure() != nil {

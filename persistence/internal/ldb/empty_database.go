@@ -11,10 +11,10 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// HasOnly reports whether the directory has only the given manifest and journal, as a log segment does that LevelDB has
+// HasOnlyFiles reports whether the directory has only the given manifest and journal, as a log segment does that LevelDB has
 // never opened.
-func (d *Disk) HasOnly(b emptyFiles) bool {
-	data, err := d.List(storage.TypeJournal | storage.TypeTable | storage.TypeTemp) // include temporary files, because SuspectMarker has that file type
+func (d *Disk) HasOnlyFiles(b emptyFiles) bool {
+	data, err := d.List(storage.TypeJournal | storage.TypeTable | storage.TypeTemp) // include temporary files, because DataLossMarker has that file type
 	meta, err2 := d.GetMeta()
 	return err == nil && err2 == nil && meta == b.Manifest && len(data) == 1 && data[0] == b.Journal
 }

@@ -16,7 +16,7 @@ import (
 // walkAll returns the complete records of a journal, and how the journal ends.
 func walkAll(b []byte) (records [][]byte, e JournalTail, err error) {
 	var open []byte
-	e, err = WalkJournal(bytes.NewReader(b), func(c Fragment) error {
+	e, err = WalkJournal(bytes.NewReader(b), func(c JournalFragment) error {
 		if open = append(open, c.Payload...); c.IsLast() {
 			records = append(records, open)
 			open = nil
@@ -34,10 +34,10 @@ func FuzzJournal(f *testing.F) {
 	f.Add(append(makeJournal(f, 10, 100)[:100], make([]byte, 1000)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		got, e, err := walkAll(b)
-		if err != nil && !errors.Is(err, diskerr.ErrBadBytes) {
+		if err != nil && !errors.Is(err, diskerr.ErrCorrupt) {
 			t.Fatal(err)
 		}
-		whole := e.Tail == TailClean
+		whole := e.TailState == TailClean
 		if err == nil && (e.DroppedBytes > e.Size || (e.DroppedBytes > 0) == whole || e.Size > int64(len(b)) ||
 			!allZero(b[e.Size:]) || e.Size < int64(len(b)) && !whole) {
 			t.Fatalf("journal of %d bytes: the reported tail %+v is inconsistent with its content", len(b), e)
@@ -111,7 +111,7 @@ func TestJournal_DistinguishesTruncationFromCorruption(t *testing.T) {
 	switch {
 	case raceDetector:
 		n = 200
-	case !servertest.LongEnabled():
+	case !servertest.LongTestsEnabled():
 		n = 500
 	}
 	for range n {
@@ -132,7 +132,7 @@ func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 	}
 	whole := makeJournal(t, sizes[:]...)
 	all, e, err := walkAll(whole)
-	if err != nil || e.Tail != TailClean || len(all) != len(sizes) {
+	if err != nil || e.TailState != TailClean || len(all) != len(sizes) {
 		t.Fatalf("got %d records, tail %+v, %v; want %d records and a clean tail", len(all), e, err, len(sizes))
 	}
 	b := bytes.Clone(whole)
@@ -149,9 +149,9 @@ func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 		}
 	}
 	switch {
-	case change == 0 && (err != nil || e.Tail == TailCorrupt):
+	case change == 0 && (err != nil || e.TailState == TailCorrupt):
 		t.Fatalf("journal truncated to %d of %d bytes: got tail %+v, error %v; want no corruption reported", i, len(whole), e, err)
-	case change != 0 && err == nil && e.Tail == TailClean && !padding(whole, i):
+	case change != 0 && err == nil && e.TailState == TailClean && !padding(whole, i):
 		t.Fatalf("byte %d of %d changed by %x: the corruption was not detected", i, len(whole), change)
 	}
 }
@@ -161,13 +161,13 @@ func padding(b []byte, i int) bool {
 	block := i / BlockSize * BlockSize
 	j := &JournalReader{R: bytes.NewReader(b[block:])}
 	for {
-		if _, err := j.Next(); err != nil || j.Start > 0 {
-			return j.Start > 0 || err != nil
+		if _, err := j.Next(); err != nil || j.BlockOffset > 0 {
+			return j.BlockOffset > 0 || err != nil
 		}
 		if block+j.pos > i {
 			return false
 		}
-		if rest := min(BlockSize, len(b)-block) - j.pos; rest < FragmentHeader {
+		if rest := min(BlockSize, len(b)-block) - j.pos; rest < FragmentHeaderSize {
 			return true
 		}
 	}
@@ -179,7 +179,7 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte{1, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m := &manifest{tables: make(map[uint64]int64)}
-		if err := m.apply(b); err != nil && !errors.Is(err, diskerr.ErrBadBytes) {
+		if err := m.apply(b); err != nil && !errors.Is(err, diskerr.ErrCorrupt) {
 			t.Fatal(err)
 		}
 	})

@@ -14,13 +14,13 @@ import (
 )
 
 // Neither of LevelDB's recovery modes fits a WAL: strict mode refuses the torn tail that any crash leaves, and lenient
-// mode skips corruption in the middle and destroys the evidence. So Inspect examines the files before LevelDB may
+// mode skips corruption in the middle and destroys the evidence. So InspectJournals examines the files before LevelDB may
 // change them, and lenient mode is used only for a torn tail.
 
-// Inspect reads the manifest, checks that the tables it names are there, and reads the journals
+// InspectJournals reads the manifest, checks that the tables it names are there, and reads the journals
 // that LevelDB would replay. It returns how the last journal ends. Damage anywhere else is an
-// ErrBadBytes.
-func Inspect(d *Disk) (JournalTail, error) {
+// ErrCorrupt.
+func InspectJournals(d *Disk) (JournalTail, error) {
 	fd, err := d.GetMeta()
 	if errors.Is(err, fs.ErrNotExist) {
 		return JournalTail{}, clearManifests(d)
@@ -43,7 +43,7 @@ func Inspect(d *Disk) (JournalTail, error) {
 
 // errNoManifest reports a missing or unusable CURRENT or MANIFEST file. It replaces LevelDB's own errors, which differ
 // between its file storage and a read-only view.
-var errNoManifest = diskerr.BadBytes("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
+var errNoManifest = diskerr.Corruptf("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
 
 // clearManifests removes the LevelDB manifests of a database whose creation crashed before the file CURRENT was
 // written; LevelDB would refuse such a directory forever. If there are journals or tables, the database is damaged, and
@@ -88,8 +88,8 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 		d.journalSizes[fd] = e.Size
 		switch {
 		case e.Size == 0:
-		case last.Tail != TailClean:
-			return JournalTail{}, diskerr.BadBytes("file %s ends in unreadable bytes, and %s follows it", at, fd)
+		case last.TailState != TailClean:
+			return JournalTail{}, diskerr.Corruptf("file %s ends in unreadable bytes, and %s follows it", at, fd)
 		default:
 			last, at = e, fd
 		}
@@ -97,17 +97,17 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 	// If the journals have no batch, sequence numbers cannot reveal a missing journal, and LevelDB would not notice it.
 	// So check the journal number in the manifest.
 	if m.journal > 0 && !order.seen && (len(journals) == 0 || uint64(journals[0].Num) != m.journal) {
-		return JournalTail{}, diskerr.BadBytes("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)})
+		return JournalTail{}, diskerr.Corruptf("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)})
 	}
 	return last, nil
 }
 
 // walkFile walks a journal or a manifest as WalkJournal does, and names the file in errors.
-func walkFile(s storage.Storage, fd storage.FileDesc, e *JournalTail, visit func(Fragment) error,
+func walkFile(s storage.Storage, fd storage.FileDesc, e *JournalTail, visit func(JournalFragment) error,
 	begins func([]byte) bool) error {
 	r, err := s.Open(fd)
 	if errors.Is(err, fs.ErrNotExist) {
-		return diskerr.BadBytes("file %s is missing", fd)
+		return diskerr.Corruptf("file %s is missing", fd)
 	}
 	if err != nil {
 		return err
@@ -127,31 +127,31 @@ type batchOrder struct {
 	header []byte
 }
 
-// BatchHeader is the size of a batch's header in a journal.
-const BatchHeader = 12
+// BatchHeaderSize is the size of a batch's header in a journal.
+const BatchHeaderSize = 12
 
-func (o *batchOrder) visit(c Fragment) error {
+func (o *batchOrder) visit(c JournalFragment) error {
 	if c.IsFirst() {
 		o.header = o.header[:0]
 	}
-	if missing := BatchHeader - len(o.header); missing > 0 {
+	if missing := BatchHeaderSize - len(o.header); missing > 0 {
 		o.header = append(o.header, c.Payload[:min(missing, len(c.Payload))]...)
-		if len(o.header) == BatchHeader {
+		if len(o.header) == BatchHeaderSize {
 			return o.follow()
 		}
 	}
-	if c.IsLast() && len(o.header) < BatchHeader {
-		return diskerr.BadBytes("batch of %d bytes is shorter than its header", len(o.header))
+	if c.IsLast() && len(o.header) < BatchHeaderSize {
+		return diskerr.Corruptf("batch of %d bytes is shorter than its header", len(o.header))
 	}
 	return nil
 }
 
 func (o *batchOrder) follow() error {
-	seq, count := BatchHeaderOf(o.header)
+	seq, count := ParseBatchHeader(o.header)
 	// Accept an off-by-one for the first batch: after replaying journals, LevelDB stores the next sequence number in
 	// the manifest rather than the last one.
 	if seq != o.next && (o.seen || seq != o.next-1) {
-		return diskerr.BadBytes("batch has sequence number %d, expected %d", seq, o.next)
+		return diskerr.Corruptf("batch has sequence number %d, expected %d", seq, o.next)
 	}
 	o.next, o.seen = seq+count, true
 	return nil
@@ -163,14 +163,14 @@ const maxBatchJump = 1 << 32
 
 // begins reports whether payload could be the start of a batch later than those read so far.
 func (o *batchOrder) begins(payload []byte) bool {
-	if len(payload) < BatchHeader {
+	if len(payload) < BatchHeaderSize {
 		return false
 	}
-	seq, count := BatchHeaderOf(payload)
+	seq, count := ParseBatchHeader(payload)
 	return count > 0 && seq+1 >= o.next && seq < o.next+maxBatchJump
 }
 
-// BatchHeaderOf returns a batch's first sequence number and its number of operations.
-func BatchHeaderOf(b []byte) (seq, count uint64) {
+// ParseBatchHeader returns a batch's first sequence number and its number of operations.
+func ParseBatchHeader(b []byte) (seq, count uint64) {
 	return binary.LittleEndian.Uint64(b), uint64(binary.LittleEndian.Uint32(b[8:]))
 }

@@ -14,9 +14,9 @@ import (
 // length (2, little endian), type (1), payload. A record is either one full fragment, or a first fragment, any number
 // of middle fragments, and a last one.
 const (
-	BlockSize      = 32 << 10
-	FragmentHeader = 7
-	SectorSize     = 512
+	BlockSize          = 32 << 10
+	FragmentHeaderSize = 7
+	SectorSize         = 512
 
 	fragmentFull   = 1
 	fragmentFirst  = 2
@@ -24,12 +24,12 @@ const (
 	fragmentLast   = 4
 )
 
-// Tail describes the last write found in a log when it was opened.
-type Tail int
+// TailState describes the last write found in a log when it was opened.
+type TailState int
 
 const (
 	// TailClean: the last write was complete.
-	TailClean Tail = iota
+	TailClean TailState = iota
 	// TailTorn: the last write was dropped because it is incomplete or partly reads as zeros. A crash causes this, and
 	// the write was never acknowledged.
 	TailTorn
@@ -38,63 +38,63 @@ const (
 	TailCorrupt
 )
 
-func (t Tail) String() string {
+func (t TailState) String() string {
 	return [...]string{"whole", "torn", "suspect"}[t]
 }
 
 // JournalTail describes the end of a journal file.
 type JournalTail struct {
-	Tail         Tail
+	TailState    TailState
 	Size         int64 // file size without preallocated zeros
 	DroppedBytes int64 // bytes after the last complete record
 }
 
-// Fragment is one verified fragment of a record.
-type Fragment struct {
+// JournalFragment is one verified fragment of a record.
+type JournalFragment struct {
 	kind    byte
 	Payload []byte // valid until the next fragment is read
 }
 
-func (c Fragment) IsFirst() bool { return c.kind == fragmentFull || c.kind == fragmentFirst }
-func (c Fragment) IsLast() bool  { return c.kind == fragmentFull || c.kind == fragmentLast }
+func (c JournalFragment) IsFirst() bool { return c.kind == fragmentFull || c.kind == fragmentFirst }
+func (c JournalFragment) IsLast() bool  { return c.kind == fragmentFull || c.kind == fragmentLast }
 
 // JournalReader reads a journal's fragments up to the first bad one.
 type JournalReader struct {
-	R     io.Reader
-	block []byte // the current block; shorter at the end of the file
-	pos   int    // offset of the next fragment within the current block
-	Start int64  // file offset of the current block
-	buf   [BlockSize]byte
+	R           io.Reader
+	block       []byte // the current block; shorter at the end of the file
+	pos         int    // offset of the next fragment within the current block
+	BlockOffset int64  // file offset of the current block
+	buf         [BlockSize]byte
 }
 
-// Next returns the next valid fragment. It returns io.EOF at a clean end of the file, and ErrBadBytes if the bytes at
+// Next returns the next valid fragment. It returns io.EOF at a clean end of the file, and ErrCorrupt if the bytes at
 // block[pos:] are not a valid fragment.
-func (j *JournalReader) Next() (Fragment, error) {
-	for len(j.block)-j.pos < FragmentHeader {
+func (j *JournalReader) Next() (JournalFragment, error) {
+	for len(j.block)-j.pos < FragmentHeaderSize {
 		if len(j.block) > 0 && len(j.block) < BlockSize {
 			if j.pos < len(j.block) {
-				return Fragment{}, diskerr.ErrBadBytes
+				return JournalFragment{}, diskerr.ErrCorrupt
 			}
-			return Fragment{}, io.EOF
+			return JournalFragment{}, io.EOF
 		}
 		if err := j.fill(); err != nil {
-			return Fragment{}, err
+			return JournalFragment{}, err
 		}
 	}
 	c, ok := parseFragment(j.block[j.pos:])
 	if !ok {
-		return Fragment{}, diskerr.ErrBadBytes
+		return JournalFragment{}, diskerr.ErrCorrupt
 	}
-	j.pos += FragmentHeader + len(c.Payload)
+	j.pos += FragmentHeaderSize + len(c.Payload)
 	return c, nil
 }
 
 // Offset is where in the file the next fragment may start.
-func (j *JournalReader) Offset() int64 { return j.Start + int64(j.pos) }
+func (j *JournalReader) Offset() int64 { return j.BlockOffset + int64(j.pos) }
 
 // fill reads the next block.
 func (j *JournalReader) fill() error {
-	j.Start += int64(len(j.block))
+	j.BlockOffset += int64(len(j.block))
 	j.pos = 0
 	n, err := io.ReadFull(j.R, j.buf[:])
 	j.block = j.buf[:n]
@@ -108,45 +108,45 @@ var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // parseFragment parses the journal fragment at the start of b, which is the rest of a block. It returns false if the
 // fragment is incomplete or fails its checksum.
-func parseFragment(b []byte) (c Fragment, ok bool) {
-	if len(b) < FragmentHeader || b[6] < fragmentFull || b[6] > fragmentLast {
-		return Fragment{}, false
+func parseFragment(b []byte) (c JournalFragment, ok bool) {
+	if len(b) < FragmentHeaderSize || b[6] < fragmentFull || b[6] > fragmentLast {
+		return JournalFragment{}, false
 	}
-	end := FragmentHeader + int(binary.LittleEndian.Uint16(b[4:]))
+	end := FragmentHeaderSize + int(binary.LittleEndian.Uint16(b[4:]))
 	if end > len(b) {
-		return Fragment{}, false
+		return JournalFragment{}, false
 	}
 	sum := crc32.Checksum(b[6:end], Castagnoli)
 	masked := (sum>>15 | sum<<17) + 0xa282ead8
 	if binary.LittleEndian.Uint32(b) != masked {
-		return Fragment{}, false
+		return JournalFragment{}, false
 	}
-	return Fragment{kind: b[6], Payload: b[FragmentHeader:end]}, true
+	return JournalFragment{kind: b[6], Payload: b[FragmentHeaderSize:end]}, true
 }
 
 // WalkJournal passes each valid fragment of a LevelDB journal to the first callback, and returns how the journal ends.
 //
 // Each write is synced before the next, so a crash can tear only the last record. If a record begins after invalid
-// bytes, acknowledged records are lost, and WalkJournal returns ErrBadBytes. Garbage may look like a record by chance,
+// bytes, acknowledged records are lost, and WalkJournal returns ErrCorrupt. Garbage may look like a record by chance,
 // so the second callback reports whether a payload is plausible as the start of a later record.
-func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bool) (JournalTail, error) {
+func WalkJournal(r io.Reader, visit func(JournalFragment) error, begins func([]byte) bool) (JournalTail, error) {
 	j := &JournalReader{R: r}
 	good, open := int64(0), false // offset after the last complete record; whether a record is unfinished
 	for {
 		c, err := j.Next()
 		switch {
 		case err == nil && c.IsFirst() == open:
-			return JournalTail{}, diskerr.BadBytes("record fragments out of order at offset %d", j.Offset())
+			return JournalTail{}, diskerr.Corruptf("record fragments out of order at offset %d", j.Offset())
 		case err == nil:
 			if err := visit(c); err != nil {
 				return JournalTail{}, err
 			}
 			if open = !c.IsLast(); !open {
-				good = j.Start + int64(j.pos)
+				good = j.BlockOffset + int64(j.pos)
 			}
 		case errors.Is(err, io.EOF):
-			return cleanEnd(j.Start+int64(len(j.block)), good, open), nil
-		case errors.Is(err, diskerr.ErrBadBytes):
+			return cleanEnd(j.BlockOffset+int64(len(j.block)), good, open), nil
+		case errors.Is(err, diskerr.ErrCorrupt):
 			return j.badEnd(good, open, begins)
 		default:
 			return JournalTail{}, err
@@ -157,22 +157,22 @@ func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bo
 // cleanEnd describes a journal whose fragments are all valid. Its last record may still be incomplete.
 func cleanEnd(size, good int64, open bool) JournalTail {
 	if open {
-		return JournalTail{Tail: TailTorn, Size: size, DroppedBytes: size - good}
+		return JournalTail{TailState: TailTorn, Size: size, DroppedBytes: size - good}
 	}
 	return JournalTail{Size: size}
 }
 
 // badEnd classifies the invalid bytes at block[pos:]. If a record begins after them, the journal is corrupt
-// (ErrBadBytes); otherwise they are a torn or corrupt tail. Zeros up to the end of the file are preallocation
+// (ErrCorrupt); otherwise they are a torn or corrupt tail. Zeros up to the end of the file are preallocation
 // (preallocate.go).
 func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) (JournalTail, error) {
-	bad := j.Start + int64(j.pos)
+	bad := j.BlockOffset + int64(j.pos)
 	due := bad + announced(j.block[j.pos:])
 	var z zeros
 	for {
 		rest := j.block[j.pos:]
 		if z.look(rest, j.Offset()); !allZero(rest) && recordIn(rest, begins) {
-			return JournalTail{}, diskerr.BadBytes("unreadable bytes at offset %d, followed by records", bad)
+			return JournalTail{}, diskerr.Corruptf("unreadable bytes at offset %d, followed by records", bad)
 		}
 		if err := j.fill(); errors.Is(err, io.EOF) {
 			break
@@ -180,22 +180,22 @@ func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) 
 			return JournalTail{}, err
 		}
 	}
-	size := j.Start + int64(len(j.block))
+	size := j.BlockOffset + int64(len(j.block))
 	end := max(bad, min(z.end, size)) // end of the dropped record, excluding preallocated zeros
 	switch {
 	case z.end == 0 && !open: // only preallocated zeros follow the last complete record
 		return JournalTail{Size: good}, nil
 	case z.end == 0, z.inside, due > end:
-		return JournalTail{Tail: TailTorn, Size: size, DroppedBytes: end - good}, nil
+		return JournalTail{TailState: TailTorn, Size: size, DroppedBytes: end - good}, nil
 	}
-	return JournalTail{Tail: TailCorrupt, Size: size, DroppedBytes: end - good}, nil
+	return JournalTail{TailState: TailCorrupt, Size: size, DroppedBytes: end - good}, nil
 }
 
 // recordIn reports whether a journal record begins anywhere in b, the rest of a block. Client data inside a damaged
 // fragment may look like a record, so a match there counts only if all fragments after it are valid.
 func recordIn(b []byte, begins func([]byte) bool) bool {
 	own := announced(b)
-	if allZero(b[:min(FragmentHeader, len(b))]) {
+	if allZero(b[:min(FragmentHeaderSize, len(b))]) {
 		own = int64(len(b)) // a zeroed header has no length, so the fragment may span all of b
 	}
 	for at := 0; at < len(b); {
@@ -206,7 +206,7 @@ func recordIn(b []byte, begins func([]byte) bool) bool {
 		case c.IsFirst() && begins(c.Payload) && (at == 0 || int64(at) >= own || endsWell(b[at:])):
 			return true
 		default:
-			at += FragmentHeader + len(c.Payload)
+			at += FragmentHeaderSize + len(c.Payload)
 		}
 	}
 	return false
@@ -215,17 +215,17 @@ func recordIn(b []byte, begins func([]byte) bool) bool {
 // endsWell reports whether b consists of valid fragments followed only by zeros.
 func endsWell(b []byte) bool {
 	for c, ok := parseFragment(b); ok; c, ok = parseFragment(b) {
-		b = b[FragmentHeader+len(c.Payload):]
+		b = b[FragmentHeaderSize+len(c.Payload):]
 	}
 	return allZero(b)
 }
 
 // announced returns the fragment size, including the header, that the header at the start of b declares.
 func announced(b []byte) int64 {
-	if len(b) < FragmentHeader {
-		return FragmentHeader
+	if len(b) < FragmentHeaderSize {
+		return FragmentHeaderSize
 	}
-	return FragmentHeader + int64(binary.LittleEndian.Uint16(b[4:]))
+	return FragmentHeaderSize + int64(binary.LittleEndian.Uint16(b[4:]))
 }
 
 // zeros tracks the all-zero sectors of a file. Sectors that a torn write never reached read as zeros.

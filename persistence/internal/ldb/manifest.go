@@ -19,7 +19,7 @@ type manifest struct {
 func readManifest(s storage.Storage, fd storage.FileDesc) (*manifest, error) {
 	m := &manifest{tables: make(map[uint64]int64)}
 	var record []byte
-	visit := func(c Fragment) error {
+	visit := func(c JournalFragment) error {
 		if record = append(record, c.Payload...); !c.IsLast() {
 			return nil
 		}
@@ -42,10 +42,10 @@ func (m *manifest) checkTables(d *Disk) error {
 		fd := storage.FileDesc{Type: storage.TypeTable, Num: int64(num)}
 		found, ok := d.sizes[fd]
 		if !ok {
-			return diskerr.BadBytes("file %s is missing", fd)
+			return diskerr.Corruptf("file %s is missing", fd)
 		}
 		if found != size {
-			return diskerr.BadBytes("file %s has %d bytes, not %d", fd, found, size)
+			return diskerr.Corruptf("file %s has %d bytes, not %d", fd, found, size)
 		}
 	}
 	return nil
@@ -77,18 +77,18 @@ func (m *manifest) apply(record []byte) error {
 		tag, n := binary.Uvarint(record)
 		fields, known := manifestFields[tag]
 		if n <= 0 || !known {
-			return diskerr.BadBytes("manifest record has the unknown tag %d", tag)
+			return diskerr.Corruptf("manifest record has the unknown tag %d", tag)
 		}
 		record = record[n:]
 		var x [5]uint64
 		for i, f := range fields {
 			if x[i], n = binary.Uvarint(record); n <= 0 {
-				return diskerr.BadBytes("manifest record cut short")
+				return diskerr.Corruptf("manifest record cut short")
 			}
 			record = record[n:]
 			if f == 's' {
 				if x[i] > uint64(len(record)) {
-					return diskerr.BadBytes("manifest record cut short")
+					return diskerr.Corruptf("manifest record cut short")
 				}
 				record = record[x[i]:]
 			}

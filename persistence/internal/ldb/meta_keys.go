@@ -6,18 +6,18 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// EncodePair encodes two big-endian integers.
-func EncodePair(a, b uint64) []byte {
+// EncodeUint64Pair encodes two big-endian integers.
+func EncodeUint64Pair(a, b uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, a), b)
 }
 
-// DecodePair is the inverse of EncodePair. A nil value decodes as zeros.
-func DecodePair(v []byte) (a, b uint64, err error) {
+// DecodeUint64Pair is the inverse of EncodeUint64Pair. A nil value decodes as zeros.
+func DecodeUint64Pair(v []byte) (a, b uint64, err error) {
 	if v == nil {
 		return 0, 0, nil
 	}
 	if len(v) != 16 {
-		return 0, 0, diskerr.BadBytes("meta value of %d bytes, not 16", len(v))
+		return 0, 0, diskerr.Corruptf("meta value of %d bytes, not 16", len(v))
 	}
 	return binary.BigEndian.Uint64(v), binary.BigEndian.Uint64(v[8:]), nil
 }
@@ -28,7 +28,7 @@ func DecodeUint(v []byte, size int) (uint64, error) {
 		return 0, nil
 	}
 	if len(v) != size {
-		return 0, diskerr.BadBytes("meta value of %d bytes, not %d", len(v), size)
+		return 0, diskerr.Corruptf("meta value of %d bytes, not %d", len(v), size)
 	}
 	n := uint64(0)
 	for _, b := range v {

@@ -80,7 +80,7 @@ func (f *files) removeHalfCreated() error {
 	var torn []string
 	for _, e := range entries {
 		switch name := e.Name(); {
-		case name == "CURRENT", name == "CURRENT.bak", IsData(name):
+		case name == "CURRENT", name == "CURRENT.bak", IsJournalOrTable(name):
 			return nil
 		case strings.HasPrefix(name, "CURRENT."):
 			torn = append(torn, name)
@@ -94,8 +94,8 @@ func (f *files) removeHalfCreated() error {
 	return f.SyncDir()
 }
 
-// IsData reports whether a name is that of one of LevelDB's journals or tables.
-func IsData(name string) bool {
+// IsJournalOrTable reports whether a name is that of one of LevelDB's journals or tables.
+func IsJournalOrTable(name string) bool {
 	switch filepath.Ext(name) {
 	case ".log", ".ldb", ".sst":
 		return true

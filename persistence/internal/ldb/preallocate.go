@@ -54,7 +54,7 @@ func (a *PreallocatedWriter) Write(p []byte) (int, error) {
 	}
 	fill, err := a.WriteAt(zeroBytes[:2*a.by-a.end%a.by], a.end)
 	a.filled += int64(fill)
-	if diskerr.IsFull(err) {
+	if diskerr.IsDiskFull(err) {
 		err = nil // the record was written, and only the preallocation after it found the disk full
 	}
 	return n, err
@@ -71,7 +71,7 @@ func (a *PreallocatedWriter) fill(size int64) (err error) {
 	if err == nil {
 		err = a.Sync() // some file systems report a full disk only at the sync
 	}
-	if diskerr.IsFull(err) {
+	if diskerr.IsDiskFull(err) {
 		a.filled = a.end
 		err = a.Truncate(a.end)
 	}

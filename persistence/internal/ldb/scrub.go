@@ -22,8 +22,8 @@ import (
 type ScrubTarget struct {
 	storage.Storage // always nil; embedded only to satisfy the interface, of which only Open is called
 
-	Dir  string
-	Pace func(bytes int) error
+	Dir      string
+	Throttle func(bytes int) error
 
 	// The following callbacks are set only for a database that is no longer written, such as a full log segment.
 	OnKey          func(key []byte)         // gets each key in the tables, with LevelDB's 8-byte trailer
@@ -50,7 +50,7 @@ func CurrentManifest(dir string) (storage.FileDesc, error) {
 		return fd, err
 	}
 	if _, err := fmt.Sscanf(strings.TrimPrefix(string(b), "MANIFEST-"), "%d", &fd.Num); err != nil || string(b) != fd.String()+"\n" {
-		return fd, diskerr.BadBytes("file CURRENT names no manifest")
+		return fd, diskerr.Corruptf("file CURRENT names no manifest")
 	}
 	return fd, nil
 }
@@ -111,7 +111,7 @@ func (t *ScrubTarget) verifyTable(fd storage.FileDesc, size int64) error {
 	if found, err := f.Seek(0, io.SeekEnd); err != nil {
 		return err
 	} else if found != size {
-		return diskerr.BadBytes("file %s has %d bytes, not %d", fd, found, size)
+		return diskerr.Corruptf("file %s has %d bytes, not %d", fd, found, size)
 	}
 	r, err := table.NewReader(&aheadReader{Reader: f}, size, fd, nil, nil, &opt.Options{Strict: opt.DefaultStrict})
 	if err != nil {
@@ -138,14 +138,14 @@ func (t *ScrubTarget) verifyFragments(fd storage.FileDesc, size int64) error {
 	for err == nil {
 		_, err = j.Next()
 	}
-	if read := j.Start + int64(len(j.block)); errors.Is(err, io.EOF) && read < size {
-		return diskerr.BadBytes("file %s has %d bytes, but %d were written", fd, read, size)
+	if read := j.BlockOffset + int64(len(j.block)); errors.Is(err, io.EOF) && read < size {
+		return diskerr.Corruptf("file %s has %d bytes, but %d were written", fd, read, size)
 	}
 	switch {
 	case errors.Is(err, io.EOF):
 		return nil
-	case errors.Is(err, diskerr.ErrBadBytes):
-		return diskerr.BadBytes("file %s fails its checksum at offset %d", fd, j.Offset())
+	case errors.Is(err, diskerr.ErrCorrupt):
+		return diskerr.Corruptf("file %s fails its checksum at offset %d", fd, j.Offset())
 	}
 	return err
 }
@@ -157,7 +157,7 @@ func (t *ScrubTarget) Open(fd storage.FileDesc) (storage.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &pacedFile{File: f, pace: t.Pace, uncached: fd != t.journal.fd && fd.Type != storage.TypeManifest}
+	r := &pacedFile{File: f, pace: t.Throttle, uncached: fd != t.journal.fd && fd.Type != storage.TypeManifest}
 	if r.uncached {
 		dropCache(f)
 	}

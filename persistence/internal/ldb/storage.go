@@ -36,8 +36,8 @@ type Disk struct {
 	failed              *WriteFailure
 	ahead               int64                      // bytes of zeros to preallocate ahead of journal writes
 	NoSync              bool                       // fsync is disabled
-	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless TableWaiters > 0
-	TableWaiters        atomic.Int32               // number of operations that wait for a table to be written
+	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless CompactionWaiters > 0
+	CompactionWaiters   atomic.Int32               // number of operations that wait for a table to be written
 	journalSizes        map[storage.FileDesc]int64 // data size of each journal found at opening, without the preallocated zeros
 
 	mu               sync.Mutex
@@ -136,7 +136,7 @@ func (d *Disk) CreateFile(fd storage.FileDesc) (*DiskWriter, error) {
 	}
 	w, err := d.Storage.Create(fd)
 	if err != nil {
-		return nil, d.Fail(err)
+		return nil, d.StopWrites(err)
 	}
 	d.forget(fd)
 	if err := d.SyncDir(); err != nil {
@@ -153,7 +153,7 @@ func (d *Disk) CreateFile(fd storage.FileDesc) (*DiskWriter, error) {
 func (d *Disk) Reopen(fd storage.FileDesc, end int64) (*DiskWriter, error) {
 	w, err := d.Storage.(Reopener).Reopen(fd)
 	if err != nil {
-		return nil, d.Fail(err)
+		return nil, d.StopWrites(err)
 	}
 	a := &PreallocatedWriter{fillable: w.(fillable), by: d.ahead, end: end, filled: d.sizes[fd]}
 	d.wroteJournal(fd, end, 0)
@@ -186,7 +186,7 @@ func (d *Disk) SetMeta(fd storage.FileDesc) error {
 	if err != nil {
 		d.noteManifest(fd, true) // despite the error, CURRENT may name this manifest after a restart
 	}
-	return d.Fail(err)
+	return d.StopWrites(err)
 }
 
 // Remove implements storage.Storage. It still works after a write failure, since LevelDB removes only obsolete files.
@@ -208,7 +208,7 @@ func (d *Disk) Rename(from, to storage.FileDesc) error {
 		return err
 	}
 	if err := d.Storage.Rename(from, to); err != nil {
-		return d.Fail(err)
+		return d.StopWrites(err)
 	}
 	d.mu.Lock()
 	n := d.sizes[from]
@@ -224,7 +224,7 @@ func (d *Disk) SyncDir() error {
 	if d.dir == nil {
 		return nil
 	}
-	return d.Fail(d.dir.SyncDir())
+	return d.StopWrites(d.dir.SyncDir())
 }
 
 // WriteFailure returns the first write error, or nil.
@@ -234,8 +234,8 @@ func (d *Disk) WriteFailure() error {
 	return d.failed.err
 }
 
-// Fail records err, if it is not nil, as the error that stops all writes, and returns it.
-func (d *Disk) Fail(err error) error {
+// StopWrites records err, if it is not nil, as the error that stops all writes, and returns it.
+func (d *Disk) StopWrites(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -323,16 +323,16 @@ type DiskWriter struct {
 
 // pause sleeps to throttle a compaction's writing of a table, unless an operation is waiting for that table.
 func (w *DiskWriter) pause() {
-	if w.disk.ThrottleCompactions.Load() && w.fd.Type == storage.TypeTable && w.disk.TableWaiters.Load() == 0 {
+	if w.disk.ThrottleCompactions.Load() && w.fd.Type == storage.TypeTable && w.disk.CompactionWaiters.Load() == 0 {
 		time.Sleep(min(pauseFactor*time.Since(w.since), maxPause))
 		w.since = time.Now()
 	}
 }
 
-// WithoutPauses turns compaction throttling off until the returned function is called.
-func (d *Disk) WithoutPauses() (done func()) {
-	d.TableWaiters.Add(1)
-	return func() { d.TableWaiters.Add(-1) }
+// SuspendThrottling turns compaction throttling off until the returned function is called.
+func (d *Disk) SuspendThrottling() (done func()) {
+	d.CompactionWaiters.Add(1)
+	return func() { d.CompactionWaiters.Add(-1) }
 }
 
 func (w *DiskWriter) Write(p []byte) (int, error) {
@@ -349,7 +349,7 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 		w.pause()
 		return n, err
 	}
-	return n, w.disk.Fail(err)
+	return n, w.disk.StopWrites(err)
 }
 
 // Preallocate extends the journal with zeros up to the given size, in synced steps. It stops early when the channel is
@@ -368,7 +368,7 @@ func (w *DiskWriter) Preallocate(size int64, wanted <-chan struct{}) error {
 		err := a.fill(min(before+syncEvery, size))
 		w.disk.grow(w.fd, a.filled-before)
 		if err != nil || a.filled <= before { // the disk is full
-			return w.disk.Fail(err)
+			return w.disk.StopWrites(err)
 		}
 	}
 	return nil
@@ -408,14 +408,14 @@ func (w *DiskWriter) Sync() error {
 	if w.synced = err == nil; w.synced {
 		w.disk.noteManifest(w.fd, false)
 	}
-	return w.disk.Fail(err)
+	return w.disk.StopWrites(err)
 }
 
 // CheckNoFileMissing checks that no file of a segment is missing.
 func (d *Disk) CheckNoFileMissing() error {
 	fd, err := d.GetMeta()
 	if errors.Is(err, fs.ErrNotExist) {
-		return diskerr.BadBytes("the segment is missing")
+		return diskerr.Corruptf("the segment is missing")
 	}
 	if err != nil {
 		return err
@@ -431,7 +431,7 @@ func (d *Disk) CheckNoFileMissing() error {
 	due := storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)}
 	older := func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) }
 	if due.Num > 0 && (len(journals) == 0 || older(slices.MaxFunc(journals, older), due) < 0) {
-		return diskerr.BadBytes("file %s is missing", due)
+		return diskerr.Corruptf("file %s is missing", due)
 	}
 	return m.checkTables(d)
 }

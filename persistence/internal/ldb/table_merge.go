@@ -30,8 +30,8 @@ type source struct {
 	more []tableFile // the tables after the one that is being read
 }
 
-// NewMerge returns a k-way merge over the tables that PinTables has listed.
-func NewMerge(d *DB, levels [][]tableFile) (*merge, error) {
+// NewTableMerge returns a k-way merge over the tables that PinTables has listed.
+func NewTableMerge(d *DB, levels [][]tableFile) (*merge, error) {
 	m := &merge{db: d, buffers: util.NewBufferPool(tableBlock)}
 	for level, tables := range levels {
 		if level > 0 {
@@ -94,7 +94,7 @@ func (s *source) read() error {
 	key := s.It.Key()
 	end := len(key) - 8
 	if end < 1 {
-		return diskerr.BadBytes("a table has the invalid key %x", key)
+		return diskerr.Corruptf("a table has the invalid key %x", key)
 	}
 	s.Key, s.Seq = key[:end], binary.LittleEndian.Uint64(key[end:])
 	return nil

@@ -31,7 +31,7 @@ func (d *DB) Begin() (*transaction, error) {
 // abandon stops all writes after a transaction has failed to begin or commit. LevelDB then still holds locks on which
 // its Close would block forever, after it has stopped the compactions. So Close runs in a background goroutine.
 func (d *DB) abandon(err error) {
-	d.Disk.Fail(err)
+	d.Disk.StopWrites(err)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.stuck {
@@ -42,7 +42,7 @@ func (d *DB) abandon(err error) {
 
 func (t *transaction) Write(b *leveldb.Batch) error {
 	if err := t.tr.Write(b, nil); err != nil {
-		t.d.Disk.Fail(err)
+		t.d.Disk.StopWrites(err)
 		return t.d.WriteFailure()
 	}
 	return nil

@@ -73,8 +73,8 @@ type Reader struct {
 	dec *msgpack.Decoder
 	err error
 
-	IDs Cache[[]wire.ID] // caches the client identities of the last decoded record
-	ACL Cache[*[]wire.ACL]
+	IDCache  Cache[[]wire.ID] // caches the client identities of the last decoded record
+	ACLCache Cache[*[]wire.ACL]
 }
 
 // Cache caches the last decoded value of a field that rarely changes from one record to the next.
@@ -116,7 +116,7 @@ func NewReader(b []byte) *Reader {
 	return u
 }
 
-// GetReader returns a pooled Reader without input. Until Reset is called, only its IDs and ACL caches may be used.
+// GetReader returns a pooled Reader without input. Until Reset is called, only its IDCache and ACLCache may be used.
 func GetReader() *Reader { return readerPool.Get().(*Reader) }
 
 // Reset makes the Reader decode b from its start.
@@ -288,7 +288,7 @@ func (u *Reader) ReadHeader(want int, version uint64) {
 	if n := u.Array(1); u.err == nil && n < 1 {
 		u.Fail(fmt.Errorf("%w: empty array", wire.ErrShort))
 	} else if v := u.Uint64(); u.err == nil && v > version {
-		u.Fail(fmt.Errorf("%w: version %d, this one reads up to %d", wire.ErrNewer, v, version))
+		u.Fail(fmt.Errorf("%w: version %d, this one reads up to %d", wire.ErrNewerVersion, v, version))
 	} else if u.err == nil && (v == 0 || n != want) {
 		u.Fail(fmt.Errorf("version %d in an array of %d, %d expected", v, n, want))
 	}

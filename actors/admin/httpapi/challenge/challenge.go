@@ -48,9 +48,9 @@ type Response struct {
 	nonce, proof string
 }
 
-// Respond returns the response to a nonce: an HMAC, under the given key, of the nonce, the user and the id of the
+// NewResponse returns the response to a nonce: an HMAC, under the given key, of the nonce, the user and the id of the
 // server that the client means to reach.
-func Respond(nonce string, server int64, user string, key []byte) Response {
+func NewResponse(nonce string, server int64, user string, key []byte) Response {
 	return Response{user, nonce, sign(key, fmt.Sprintf("troupe backup %d %q %q", server, user, nonce))}
 }
 
@@ -74,5 +74,5 @@ func Parse(credential string) (r Response, ok bool) {
 
 // Verify reports whether the response was made for this server with this key. An empty key proves nothing.
 func (r Response) Verify(server int64, key []byte) bool {
-	return len(key) > 0 && hmac.Equal([]byte(r.proof), []byte(Respond(r.nonce, server, r.User, key).proof))
+	return len(key) > 0 && hmac.Equal([]byte(r.proof), []byte(NewResponse(r.nonce, server, r.User, key).proof))
 }

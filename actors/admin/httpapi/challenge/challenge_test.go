@@ -13,12 +13,12 @@ func TestResponse_IsRejectedWithWrongKeyOrServerID(t *testing.T) {
 		key      []byte
 		want     bool
 	}{
-		"right":         {Respond(NewNonce(), 2, "a user", key), key, true},
-		"other key":     {Respond(NewNonce(), 2, "", []byte("guess")), key, false},
-		"other server":  {Respond(NewNonce(), 3, "", key), key, false},
-		"no key":        {Respond(NewNonce(), 2, "", nil), nil, false},
-		"expired nonce": {Respond(nonceAt(time.Since(started)-2*lifetime), 2, "", key), key, false},
-		"made-up nonce": {Respond("1-00", 2, "", key), key, false},
+		"right":         {NewResponse(NewNonce(), 2, "a user", key), key, true},
+		"other key":     {NewResponse(NewNonce(), 2, "", []byte("guess")), key, false},
+		"other server":  {NewResponse(NewNonce(), 3, "", key), key, false},
+		"no key":        {NewResponse(NewNonce(), 2, "", nil), nil, false},
+		"expired nonce": {NewResponse(nonceAt(time.Since(started)-2*lifetime), 2, "", key), key, false},
+		"made-up nonce": {NewResponse("1-00", 2, "", key), key, false},
 	} {
 		r, ok := Parse(strings.TrimPrefix(c.response.String(), AuthScheme+" "))
 		if got := ok && r.Verify(2, c.key); got != c.want {

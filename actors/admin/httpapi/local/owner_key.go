@@ -71,18 +71,18 @@ func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (h
 		t.CloseIdleConnections()
 		return nil, errors.New("the process on the local socket does not know the key in " + dataDir)
 	}
-	return &owner{t, key(k).proof("owner")}, nil
+	return &ownerTransport{t, key(k).proof("owner")}, nil
 }
 
-// owner is an HTTP transport that adds a header to each request, proving that the client can read the server's key
+// ownerTransport is an HTTP transport that adds a header to each request, proving that the client can read the server's key
 // file.
-type owner struct {
+type ownerTransport struct {
 	*http.Transport
 	proof string
 }
 
 // RoundTrip implements http.RoundTripper.
-func (o *owner) RoundTrip(r *http.Request) (*http.Response, error) {
+func (o *ownerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set(ownerHeader, o.proof)
 	return o.Transport.RoundTrip(r)

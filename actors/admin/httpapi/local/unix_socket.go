@@ -16,19 +16,19 @@ import (
 
 // Peer is the process at the other end of a local connection.
 type Peer struct {
-	UID  uint32
-	same bool // the peer runs as the server's user or as root
-	key  key
+	UID      uint32
+	sameUser bool // the peer runs as the server's user or as root
+	key      key
 }
 
-// IsOwner reports whether a request comes from the server's own OS user or root, and proves that its sender can read
+// IsServerOwner reports whether a request comes from the server's own OS user or root, and proves that its sender can read
 // the key file in the data directory. Such a process has access to the server's files anyway.
-func (p *Peer) IsOwner(r *http.Request) bool {
-	return p.same && len(p.key) > 0 && hmac.Equal([]byte(r.Header.Get(ownerHeader)), []byte(p.key.proof("owner")))
+func (p *Peer) IsServerOwner(r *http.Request) bool {
+	return p.sameUser && len(p.key) > 0 && hmac.Equal([]byte(r.Header.Get(ownerHeader)), []byte(p.key.proof("owner")))
 }
 
-// AddServerProof adds the server's proof that it knows the key, if the request has a challenge.
-func (p *Peer) AddServerProof(w http.ResponseWriter, r *http.Request) {
+// AnswerChallenge adds the server's proof that it knows the key, if the request has a challenge.
+func (p *Peer) AnswerChallenge(w http.ResponseWriter, r *http.Request) {
 	if nonce := r.Header.Get(nonceHeader); nonce != "" && len(p.key) > 0 {
 		w.Header().Set(proofHeader, p.key.proof("server "+nonce))
 	}
@@ -70,7 +70,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			l.key, _ = newKey(l.dataDir) // if the key cannot be written, this client is not trusted as the owner; the next Accept retries
 		}
 		if uid, err := userOf(c); err == nil {
-			return &conn{c, &Peer{UID: uid, same: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
+			return &conn{c, &Peer{UID: uid, sameUser: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
 		}
 		_ = c.Close() // the peer process has exited
 	}

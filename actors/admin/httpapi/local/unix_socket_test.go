@@ -38,8 +38,8 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 	go func() {
 		_ = http.Serve(ln, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			p := r.Context().Value(http.LocalAddrContextKey).(*Peer)
-			p.AddServerProof(w, r)
-			_, _ = fmt.Fprint(w, r.RemoteAddr, " ", int(p.UID) == os.Getuid(), " ", p.IsOwner(r))
+			p.AnswerChallenge(w, r)
+			_, _ = fmt.Fprint(w, r.RemoteAddr, " ", int(p.UID) == os.Getuid(), " ", p.IsServerOwner(r))
 		})) // Serve returns when the listener closes
 	}()
 	ask := func(transport http.RoundTripper) string {

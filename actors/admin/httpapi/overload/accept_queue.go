@@ -12,17 +12,17 @@ import (
 const (
 	// maxWaiting is how many connections may wait at a port. Each takes a descriptor and one or two kilobytes.
 	maxWaiting = 8192
-	// filesPart limits a port's queued connections to 1/filesPart of the process's file descriptors. The rest is for
+	// descriptorDivisor limits a port's queued connections to 1/descriptorDivisor of the process's file descriptors. The rest is for
 	// ZooKeeper clients.
-	filesPart = 8
+	descriptorDivisor = 8
 	// To leave CPU time for ZooKeeper clients, Accept sleeps for 1 ms after every 8 queued connections.
 	batch, pause = 8, time.Millisecond
-	// dismissTimeout is the timeout for writing the 503 response to a rejected connection.
-	dismissTimeout = time.Second
+	// rejectTimeout is the timeout for writing the 503 response to a rejected connection.
+	rejectTimeout = time.Second
 )
 
-// tooMany is the response to a client that is rejected or evicted before its request was read.
-const tooMany = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n" +
+// overloadedResponse is the response to a client that is rejected or evicted before its request was read.
+const overloadedResponse = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n" +
 	"too many requests, or the request arrived too slowly; try again\n"
 
 // acceptQueue is a listener that queues connections in FIFO order until connLimiter has a slot. Health checks go first,
@@ -33,7 +33,7 @@ type acceptQueue struct {
 	max   int // how many connections may wait
 
 	failed chan error
-	some   chan struct{} // wakes Accept when connections may be waiting
+	wakeup chan struct{} // wakes Accept when connections may be waiting
 	closed chan struct{}
 	once   sync.Once
 
@@ -44,7 +44,7 @@ type acceptQueue struct {
 }
 
 func newAcceptQueue(ln net.Listener, c *connLimiter, max int) *acceptQueue {
-	q := &acceptQueue{Listener: ln, conns: c, max: max, failed: make(chan error), some: make(chan struct{}, 1), closed: make(chan struct{})}
+	q := &acceptQueue{Listener: ln, conns: c, max: max, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
 	go q.run()
 	return q
 }
@@ -52,7 +52,7 @@ func newAcceptQueue(ln net.Listener, c *connLimiter, max int) *acceptQueue {
 // maxWaiting returns how many connections may wait at a port.
 func (s *Server) maxWaiting() int {
 	if files := s.files(); files > 0 {
-		return int(min(files/filesPart, maxWaiting))
+		return int(min(files/descriptorDivisor, maxWaiting))
 	}
 	return maxWaiting
 }
@@ -68,16 +68,16 @@ func (q *acceptQueue) run() {
 				return
 			}
 		}
-		if over := q.enter(conn); over != nil {
-			dismiss(over)
+		if over := q.enqueue(conn); over != nil {
+			reject(over)
 		}
 	}
 }
 
-// enter queues a connection, and returns the one that it evicts, if any.
-func (q *acceptQueue) enter(conn net.Conn) (over net.Conn) {
+// enqueue queues a connection, and returns the one that it evicts, if any.
+func (q *acceptQueue) enqueue(conn net.Conn) (over net.Conn) {
 	list := &q.waiting
-	if isCheck(conn) {
+	if isHealthCheck(conn) {
 		list = &q.checks
 	}
 	q.mu.Lock()
@@ -100,7 +100,7 @@ func (q *acceptQueue) enter(conn net.Conn) (over net.Conn) {
 
 func (q *acceptQueue) wake() {
 	select {
-	case q.some <- struct{}{}:
+	case q.wakeup <- struct{}{}:
 	default: // a wakeup is pending already
 	}
 }
@@ -129,7 +129,7 @@ func (q *acceptQueue) next() (conn net.Conn, rest bool) {
 func (q *acceptQueue) Accept() (net.Conn, error) {
 	for {
 		select {
-		case <-q.some:
+		case <-q.wakeup:
 		case err := <-q.failed:
 			return nil, err
 		case <-q.closed:
@@ -161,29 +161,29 @@ func (q *acceptQueue) Close() error {
 	return err
 }
 
-// dismiss rejects a connection, with a 503 response unless it uses TLS. It reads the pending request before closing, or
+// reject rejects a connection, with a 503 response unless it uses TLS. It reads the pending request before closing, or
 // the client might get a TCP reset instead of the response.
-func dismiss(conn net.Conn) {
-	if plain, ok := conn.(*net.TCPConn); ok && plain.SetWriteDeadline(time.Now().Add(dismissTimeout)) == nil {
-		_, _ = io.WriteString(plain, tooMany) // the client may be gone
-		arrived(plain, make([]byte, 4<<10), 0)
+func reject(conn net.Conn) {
+	if plain, ok := conn.(*net.TCPConn); ok && plain.SetWriteDeadline(time.Now().Add(rejectTimeout)) == nil {
+		_, _ = io.WriteString(plain, overloadedResponse) // the client may be gone
+		readAvailable(plain, make([]byte, 4<<10), 0)
 	}
 	_ = conn.Close() // the client may be gone
 }
 
-// isCheck reports whether a connection starts with a health check. It consumes no bytes.
-func isCheck(conn net.Conn) bool {
+// isHealthCheck reports whether a connection starts with a health check. It consumes no bytes.
+func isHealthCheck(conn net.Conn) bool {
 	plain, ok := conn.(*net.TCPConn)
 	if !ok {
 		return false
 	}
-	_, path, _ := bytes.Cut(arrived(plain, make([]byte, 16), syscall.MSG_PEEK), []byte(" "))
+	_, path, _ := bytes.Cut(readAvailable(plain, make([]byte, 16), syscall.MSG_PEEK), []byte(" "))
 	return bytes.HasPrefix(path, []byte("/livez")) || bytes.HasPrefix(path, []byte("/readyz"))
 }
 
-// arrived returns the bytes that are in the socket's receive buffer, without blocking. With the flag MSG_PEEK it leaves
+// readAvailable returns the bytes that are in the socket's receive buffer, without blocking. With the flag MSG_PEEK it leaves
 // them unread.
-func arrived(conn *net.TCPConn, b []byte, flags int) []byte {
+func readAvailable(conn *net.TCPConn, b []byte, flags int) []byte {
 	n := 0
 	if raw, err := conn.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { n, _, _ = syscall.Recvfrom(int(fd), b, flags|syscall.MSG_DONTWAIT) }) // an error means that there is no data

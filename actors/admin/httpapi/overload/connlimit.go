@@ -20,40 +20,40 @@ type connLimiter struct {
 	maxBytes int // limit for all buffered responses
 
 	mu      sync.Mutex
-	waiting []net.Conn          // connections that are waiting for their client to read or write, oldest first
-	all     map[net.Conn]served // the state of every open connection
-	bytes   int                 // total size of the responses that are being sent
-	left    chan struct{}       // closed when any connection ends; nil unless waitForSlot is blocked
+	waiting []net.Conn             // connections that are waiting for their client to read or write, oldest first
+	all     map[net.Conn]connState // the state of every open connection
+	bytes   int                    // total size of the responses that are being sent
+	left    chan struct{}          // closed when any connection ends; nil unless waitForSlot is blocked
 }
 
-// served is what connLimiter knows about one open HTTP connection.
-type served struct {
+// connState is what connLimiter knows about one open HTTP connection.
+type connState struct {
 	bytes int       // size of the response being sent, or -1 while the handler runs
 	since time.Time // when the server began to wait for this client; zero while the connection is idle
 	fresh bool      // the connection has not sent a request yet
 }
 
-// working is the value of served.bytes for a connection whose response is still being computed.
-const working = -1
+// handlerRunning is the value of served.bytes for a connection whose response is still being computed.
+const handlerRunning = -1
 
 func newConnLimiter(maxConns, maxBytes int) *connLimiter {
-	return &connLimiter{maxConns: maxConns, maxBytes: maxBytes, all: make(map[net.Conn]served)}
+	return &connLimiter{maxConns: maxConns, maxBytes: maxBytes, all: make(map[net.Conn]connState)}
 }
 
 type connKey struct{}
 
-// name stores the connection in the context of its requests. It is an http.Server's ConnContext.
-func (c *connLimiter) name(ctx context.Context, conn net.Conn) context.Context {
+// connContext stores the connection in the context of its requests. It is an http.Server's ConnContext.
+func (c *connLimiter) connContext(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// change tracks a connection's state transitions. It is used as http.Server.ConnState.
-func (c *connLimiter) change(conn net.Conn, state http.ConnState) {
+// onStateChange tracks a connection's state transitions. It is used as http.Server.ConnState.
+func (c *connLimiter) onStateChange(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch state {
 	case http.StateNew:
-		c.all[conn] = served{since: time.Now(), fresh: true}
+		c.all[conn] = connState{since: time.Now(), fresh: true}
 		c.waiting = append(c.waiting, conn)
 	case http.StateIdle:
 		if one, there := c.all[conn]; there {
@@ -71,7 +71,7 @@ func (c *connLimiter) waitForSlot(stop <-chan struct{}) bool {
 		over, fresh, left := c.evictable()
 		switch {
 		case fresh:
-			dismiss(over)
+			reject(over)
 		case over != nil:
 			_ = over.Close() // the evicted client has its response already, or reads too slowly
 		}
@@ -113,7 +113,7 @@ func (c *connLimiter) evictable() (over net.Conn, fresh bool, left <-chan struct
 }
 
 // slow reports whether the connection has waited too long for its client.
-func (s served) slow() bool {
+func (s connState) slow() bool {
 	if s.bytes > 0 {
 		return time.Since(s.since) > readingGrace
 	}
@@ -122,7 +122,7 @@ func (s served) slow() bool {
 
 // work runs a handler, and protects its connection from eviction meanwhile.
 func (c *connLimiter) work(r *http.Request, run func()) {
-	c.set(r, working)
+	c.set(r, handlerRunning)
 	defer c.set(r, 0)
 	run()
 }
@@ -155,7 +155,7 @@ func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 		over = append(over, c.waiting[i])
 		c.forget(c.waiting[i])
 	}
-	if c.all[conn] = (served{bytes: bytes, since: time.Now()}); bytes != working {
+	if c.all[conn] = (connState{bytes: bytes, since: time.Now()}); bytes != handlerRunning {
 		c.waiting = append(c.waiting, conn)
 	}
 	return over

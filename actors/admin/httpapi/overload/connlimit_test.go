@@ -18,7 +18,7 @@ import (
 // send the bodies that they have announced.
 func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 	const atOnce = 4
-	s, by := New(zerolog.Nop(), time.Minute, noLimit), NewPool(atOnce)
+	s, by := New(zerolog.Nop(), time.Minute, noLimit), NewWorkerPool(atOnce)
 	long := []byte(strings.Repeat("x", 8<<20)) // larger than the socket buffers
 	at, err := s.Listen(config.Binding{Address: "127.0.0.1"}, nil, func(w http.ResponseWriter, r *http.Request) {
 		s.ServeInPool(w, r, 1<<10, by, "", func(w http.ResponseWriter, r *http.Request) {
@@ -67,7 +67,7 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 	for range 4 {
 		one, other := net.Pipe()
 		defer other.Close()
-		c.change(one, http.StateNew)
+		c.onStateChange(one, http.StateNew)
 		ends = append(ends, one)
 	}
 	ask := func(i int) *http.Request {
@@ -75,7 +75,7 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return r.WithContext(c.name(r.Context(), ends[i]))
+		return r.WithContext(c.connContext(r.Context(), ends[i]))
 	}
 	open := func() (all string) {
 		for i, conn := range ends {

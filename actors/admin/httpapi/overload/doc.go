@@ -6,7 +6,7 @@
 //
 // Slow connections are evicted when others need their slot. Health checks have priority.
 //
-// http.Server's timeouts and netutil.LimitListener are not enough. A health check would wait headTime for every
+// http.Server's timeouts and netutil.LimitListener are not enough. A health check would wait headerTimeout for every
 // maxConnections idle clients ahead of it, or for seconds in a full kernel backlog, and Kubernetes would restart a
 // healthy server. Without any limit, connections exhaust memory and file descriptors.
 package overload

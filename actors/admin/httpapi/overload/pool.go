@@ -7,19 +7,19 @@ import (
 )
 
 const (
-	// After each response, a worker sleeps for pauseFor times as long as the response took to compute, up to maxPause.
+	// After each response, a worker sleeps for pauseFactor times as long as the response took to compute, up to maxPause.
 	// That leaves most of the CPU to ZooKeeper clients.
-	pauseFor = 3
-	maxPause = 50 * time.Millisecond
+	pauseFactor = 3
+	maxPause    = 50 * time.Millisecond
 	// maxQueued is how many requests may wait for a worker. Further ones are rejected at once.
 	maxQueued = 64
 )
 
-// Pool computes responses with bounded concurrency. Requests with the same key that arrive before the work starts share
+// WorkerPool computes responses with bounded concurrency. Requests with the same key that arrive before the work starts share
 // one response (single flight).
-type Pool struct {
-	turns chan struct{} // semaphore: one element per busy or pausing worker
-	queue chan struct{} // one element per waiting request
+type WorkerPool struct {
+	workers chan struct{} // semaphore: one element per busy or pausing worker
+	queue   chan struct{} // one element per waiting request
 
 	mu   sync.Mutex
 	next map[string]*job // jobs that have not begun, by their keys
@@ -30,14 +30,14 @@ type job struct {
 	answer *answer // set before done is closed; nil if the handler panicked
 }
 
-// NewPool returns a pool with the given number of workers.
-func NewPool(atOnce int) *Pool {
-	return &Pool{turns: make(chan struct{}, atOnce), queue: make(chan struct{}, maxQueued), next: make(map[string]*job)}
+// NewWorkerPool returns a pool with the given number of workers.
+func NewWorkerPool(atOnce int) *WorkerPool {
+	return &WorkerPool{workers: make(chan struct{}, atOnce), queue: make(chan struct{}, maxQueued), next: make(map[string]*job)}
 }
 
-// answer runs a handler on one of the pool's workers, and returns its buffered response. Concurrent requests with the
+// run runs a handler on one of the pool's workers, and returns its buffered response. Concurrent requests with the
 // same key share one response, unless the key is "".
-func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
+func (a *WorkerPool) run(key string, make func(http.ResponseWriter)) *answer {
 	j, mine := a.join(key)
 	if !mine {
 		<-j.done
@@ -47,10 +47,10 @@ func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
 		return j.answer
 	}
 	defer close(j.done)
-	free := a.turn()
+	free := a.acquire()
 	a.begin(key, j)
 	if !free {
-		j.answer = busy()
+		j.answer = busyResponse()
 		return j.answer
 	}
 	defer a.release(time.Now())
@@ -62,7 +62,7 @@ func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
 
 // join returns the job that has not started yet for a key, or creates one. It also reports whether the job is new, in
 // which case the caller must run it.
-func (a *Pool) join(key string) (j *job, mine bool) {
+func (a *WorkerPool) join(key string) (j *job, mine bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if j = a.next[key]; j != nil {
@@ -76,7 +76,7 @@ func (a *Pool) join(key string) (j *job, mine bool) {
 }
 
 // begin marks a job as begun: no more requests share it.
-func (a *Pool) begin(key string, j *job) {
+func (a *WorkerPool) begin(key string, j *job) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.next[key] == j {
@@ -84,8 +84,8 @@ func (a *Pool) begin(key string, j *job) {
 	}
 }
 
-// turn waits for a worker. It returns false on a timeout, or if the queue is full.
-func (a *Pool) turn() bool {
+// acquire waits for a worker. It returns false on a timeout, or if the queue is full.
+func (a *WorkerPool) acquire() bool {
 	select {
 	case a.queue <- struct{}{}:
 		defer func() { <-a.queue }()
@@ -93,7 +93,7 @@ func (a *Pool) turn() bool {
 		return false
 	}
 	select {
-	case a.turns <- struct{}{}:
+	case a.workers <- struct{}{}:
 		return true
 	case <-time.After(queueTimeout):
 		return false
@@ -101,12 +101,12 @@ func (a *Pool) turn() bool {
 }
 
 // release frees a worker after a pause that is proportional to how long its job has run.
-func (a *Pool) release(began time.Time) {
-	time.AfterFunc(min(pauseFor*time.Since(began), maxPause), func() { <-a.turns })
+func (a *WorkerPool) release(began time.Time) {
+	time.AfterFunc(min(pauseFactor*time.Since(began), maxPause), func() { <-a.workers })
 }
 
-// busy returns a response that asks the client to retry later.
-func busy() *answer {
+// busyResponse returns a response that asks the client to retry later.
+func busyResponse() *answer {
 	a := &answer{header: http.Header{}}
 	a.header.Set("Retry-After", "1")
 	http.Error(a, "too many concurrent requests; try again", http.StatusServiceUnavailable)

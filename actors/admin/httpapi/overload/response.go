@@ -49,8 +49,8 @@ func SetWriteTimeout(w http.ResponseWriter, d time.Duration) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(d)) // fails for a buffered response, which has no deadline
 }
 
-// Reply writes a response with caching and content sniffing disabled.
-func Reply(w http.ResponseWriter, status int, body []byte) {
+// WriteResponse writes a response with caching and content sniffing disabled.
+func WriteResponse(w http.ResponseWriter, status int, body []byte) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")

@@ -21,11 +21,11 @@ import (
 const (
 	// queueTimeout is how long a request may wait for a worker.
 	queueTimeout = 5 * time.Second
-	// maxConnections limits open connections, and maxAnswers the bytes of buffered responses, across all ports.
-	maxConnections = 512
-	maxAnswers     = 64 << 20
-	// headTime is the timeout for reading a request's headers.
-	headTime = 5 * time.Second
+	// maxConnections limits open connections, and maxResponseBytes the bytes of buffered responses, across all ports.
+	maxConnections   = 512
+	maxResponseBytes = 64 << 20
+	// headerTimeout is the timeout for reading a request's headers.
+	headerTimeout = 5 * time.Second
 )
 
 // IOTimeout is how long a client may take to send a body, or to read the response.
@@ -46,7 +46,7 @@ func New(log zerolog.Logger, idle time.Duration, files func() uint64) *Server {
 	if n := files(); n > 0 { // use at most 1/16 of the file descriptors, so that storage does not run out
 		conns = min(conns, max(n/16, 1))
 	}
-	return &Server{log: log, idle: idle, files: files, conns: newConnLimiter(int(conns), maxAnswers)}
+	return &Server{log: log, idle: idle, files: files, conns: newConnLimiter(int(conns), maxResponseBytes)}
 }
 
 // Listen opens a port, and passes its requests to h. settings is nil for a port without TLS.
@@ -61,8 +61,8 @@ func (s *Server) Listen(at config.Binding, settings *TLS, h http.HandlerFunc) (n
 
 // ServeListener serves a listener's requests with h, in the background.
 func (s *Server) ServeListener(ln net.Listener, h http.HandlerFunc) {
-	server := &http.Server{Handler: s.logPanics(h), ReadHeaderTimeout: headTime, ReadTimeout: IOTimeout, WriteTimeout: IOTimeout,
-		IdleTimeout: s.idle, MaxHeaderBytes: 16 << 10, ConnState: s.conns.change, ConnContext: s.conns.name,
+	server := &http.Server{Handler: s.logPanics(h), ReadHeaderTimeout: headerTimeout, ReadTimeout: IOTimeout, WriteTimeout: IOTimeout,
+		IdleTimeout: s.idle, MaxHeaderBytes: 16 << 10, ConnState: s.conns.onStateChange, ConnContext: s.conns.connContext,
 		ErrorLog: stdlog.New(io.Discard, "", 0)} // discard client errors
 	s.servers = append(s.servers, server)
 	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting())
@@ -103,7 +103,7 @@ func (s *Server) Close() {
 
 // ServeInPool reads up to maxBody bytes of a request, runs h in the pool, and sends the buffered response, so that slow
 // clients block no worker. Requests with the same key may share a response.
-func (s *Server) ServeInPool(w http.ResponseWriter, r *http.Request, maxBody int64, by *Pool, key string, h http.HandlerFunc) {
+func (s *Server) ServeInPool(w http.ResponseWriter, r *http.Request, maxBody int64, by *WorkerPool, key string, h http.HandlerFunc) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody))
 	if err != nil {
 		http.Error(w, "the request is incomplete: "+err.Error(), http.StatusBadRequest)
@@ -111,14 +111,14 @@ func (s *Server) ServeInPool(w http.ResponseWriter, r *http.Request, maxBody int
 	}
 	r = r.WithContext(context.WithoutCancel(r.Context())) // other requests may share the response
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	s.RunUnevictable(r, func() {
-		a := by.answer(key, func(w http.ResponseWriter) { h(w, r) })
+	s.RunProtectedFromEviction(r, func() {
+		a := by.run(key, func(w http.ResponseWriter) { h(w, r) })
 		s.conns.send(r, len(a.body), func() { a.send(w) })
 	})
 }
 
-// RunUnevictable runs a long handler, and protects its connection from eviction meanwhile.
-func (s *Server) RunUnevictable(r *http.Request, run func()) { s.conns.work(r, run) }
+// RunProtectedFromEviction runs a long handler, and protects its connection from eviction meanwhile.
+func (s *Server) RunProtectedFromEviction(r *http.Request, run func()) { s.conns.work(r, run) }
 
 // RunEvictable runs a handler that only writes a ready response. Its connection may be evicted if the client reads slowly.
 func (s *Server) RunEvictable(r *http.Request, run func()) { s.conns.send(r, 0, run) }

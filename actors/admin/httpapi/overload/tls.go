@@ -27,9 +27,9 @@ func (t *TLS) over(ln net.Listener) net.Listener {
 	return unify(ln, t.Config)
 }
 
-// unified is a listener for clients with and without TLS. It returns a connection once the client has sent the first
+// sniffingListener is a listener for clients with and without TLS. It returns a connection once the client has sent the first
 // byte, which shows whether it uses TLS.
-type unified struct {
+type sniffingListener struct {
 	net.Listener
 	tls    *tls.Config
 	silent *connLimiter // limits connections whose first byte has not arrived
@@ -39,13 +39,13 @@ type unified struct {
 	once   sync.Once
 }
 
-func unify(ln net.Listener, with *tls.Config) *unified {
-	u := &unified{Listener: ln, tls: with, silent: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
+func unify(ln net.Listener, with *tls.Config) *sniffingListener {
+	u := &sniffingListener{Listener: ln, tls: with, silent: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
 	go u.run()
 	return u
 }
 
-func (u *unified) run() {
+func (u *sniffingListener) run() {
 	for u.silent.waitForSlot(u.closed) {
 		conn, err := u.Listener.Accept()
 		if err != nil {
@@ -56,23 +56,23 @@ func (u *unified) run() {
 				return
 			}
 		}
-		u.silent.change(conn, http.StateNew)
+		u.silent.onStateChange(conn, http.StateNew)
 		go u.await(conn)
 	}
 }
 
 // await waits for a connection's first byte, wraps the connection in TLS if that byte starts a handshake, and hands it
 // to Accept.
-func (u *unified) await(conn net.Conn) {
+func (u *sniffingListener) await(conn net.Conn) {
 	var encrypted bool
-	err := conn.SetReadDeadline(time.Now().Add(headTime))
+	err := conn.SetReadDeadline(time.Now().Add(headerTimeout))
 	if err == nil {
 		encrypted, err = tlsserver.SniffTLS(conn)
 	}
 	if err == nil {
 		err = conn.SetReadDeadline(time.Time{})
 	}
-	u.silent.change(conn, http.StateClosed)
+	u.silent.onStateChange(conn, http.StateClosed)
 	if err != nil {
 		_ = conn.Close() // the client has disconnected, or is too slow
 		return
@@ -88,7 +88,7 @@ func (u *unified) await(conn net.Conn) {
 }
 
 // Accept implements net.Listener.
-func (u *unified) Accept() (net.Conn, error) {
+func (u *sniffingListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-u.ready:
 		return conn, nil
@@ -100,7 +100,7 @@ func (u *unified) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (u *unified) Close() error {
+func (u *sniffingListener) Close() error {
 	u.once.Do(func() { close(u.closed) })
 	return u.Listener.Close()
 }

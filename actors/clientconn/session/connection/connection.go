@@ -46,12 +46,12 @@ const (
 
 // Limits are the settings for all connections of a server.
 type Limits struct {
-	MinTimeout, MaxTimeout time.Duration // bounds of the session timeout
-	MaxLeaderWait          time.Duration // how long every client may wait for a leader
-	MaxDisconnectStagger   time.Duration // the most that is added to MaxLeaderWait, so that clients are not all disconnected at once
-	// RequiredSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
+	MinSessionTimeout, MaxSessionTimeout time.Duration // bounds of the session timeout
+	MaxLeaderWait                        time.Duration // how long every client may wait for a leader
+	MaxDisconnectStagger                 time.Duration // the most that is added to MaxLeaderWait, so that clients are not all disconnected at once
+	// RequiredAuthSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
 	// authentication is optional.
-	RequiredSchemes []string
+	RequiredAuthSchemes []string
 	// LocalSessions enables sessions that only this server knows. With UpgradeSessions, a local session becomes global
 	// when it creates an ephemeral.
 	LocalSessions, UpgradeSessions bool
@@ -61,27 +61,27 @@ type Limits struct {
 
 // Conn is the state machine of one client connection.
 type Conn struct {
-	id         watch.ConnID
-	state      State
-	limits     *Limits
-	identifier Authenticator
-	identities []wire.ID
-	request    *wire.ConnectRequest // the connect request; nil once it has been answered
-	timeout    time.Duration
-	session    wire.SessionID
-	generation schema.SessionGeneration
-	touched    time.Time    // when the leader was last told that the client is alive
-	forwarded  uint64       // number of requests sent to the leader
-	pending    []any        // syncs, or one dry run, that are at the leader and block later requests
-	queue      []Frame      // requests that wait for pending ones, for the session, or for a leader
-	authResult *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
-	losses     int          // number of times that a leader was lost
-	paused     bool         // writes wait for the next leader: see PauseWrites
-	reads      bool         // the connection was opened in read-only mode, so its session is local
-	local      bool         // no other server knows the session
-	forKeeper  bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
-	keeperFlag bool         // when the client connected, the cluster version allowed schema.FlagKeeper on forwarded writes
-	end        *CloseReason // why the connection ends, in the state Ending
+	id            watch.ConnID
+	state         State
+	limits        *Limits
+	authenticator Authenticator
+	identities    []wire.ID
+	request       *wire.ConnectRequest // the connect request; nil once it has been answered
+	timeout       time.Duration
+	session       wire.SessionID
+	generation    schema.SessionGeneration
+	touched       time.Time    // when the leader was last told that the client is alive
+	forwarded     uint64       // number of requests sent to the leader
+	pending       []any        // syncs, or one dry run, that are at the leader and block later requests
+	queue         []Frame      // requests that wait for pending ones, for the session, or for a leader
+	authResult    *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
+	leaderLosses  int          // number of times that a leader was lost
+	paused        bool         // writes wait for the next leader: see PauseWrites
+	readOnly      bool         // the connection was opened in read-only mode, so its session is local
+	local         bool         // no other server knows the session
+	forKeeper     bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
+	keeperFlag    bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
+	end           *CloseReason // why the connection ends, in the state Ending
 
 	leader   sessions.LeaderInfo
 	retained *retainedWrites // nil if there are none
@@ -90,14 +90,14 @@ type Conn struct {
 
 // New returns a connection with its initial identities: its address and any client certificate.
 func New(id watch.ConnID, l *Limits, by Authenticator, identities ...wire.ID) Conn {
-	return Conn{id: id, limits: l, identifier: by, identities: identities}
+	return Conn{id: id, limits: l, authenticator: by, identities: identities}
 }
 
 // State returns the state of the connection.
 func (c *Conn) State() State { return c.state }
 
-// Attached reports whether the client has its session and may send requests.
-func (c *Conn) Attached() bool { return c.state.attached() }
+// HasSession reports whether the client has its session and may send requests.
+func (c *Conn) HasSession() bool { return c.state.attached() }
 
 // Session returns the client's session, 0 before the client is attached.
 func (c *Conn) Session() wire.SessionID { return c.session }
@@ -108,9 +108,9 @@ func (c *Conn) UsesKeeperProtocol() bool { return c.forKeeper }
 // Timeout returns the session's timeout.
 func (c *Conn) Timeout() time.Duration { return c.timeout }
 
-// LastTouch returns when the leader was last told that the client is alive. Initially it is the time of the connect
+// LastSessionTouch returns when the leader was last told that the client is alive. Initially it is the time of the connect
 // request.
-func (c *Conn) LastTouch() time.Time { return c.touched }
+func (c *Conn) LastSessionTouch() time.Time { return c.touched }
 
 // HasForwardedRequests reports whether any request has been sent to the leader.
 func (c *Conn) HasForwardedRequests() bool { return c.forwarded > 0 }
@@ -127,16 +127,16 @@ func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, 
 	case has == ServeReadOnly && !q.ReadOnly:
 		return c.stop(because(ReadOnlyNotAccepted), do)
 	}
-	c.reads = has == ServeReadOnly
+	c.readOnly = has == ServeReadOnly
 	c.request, c.state, c.touched = q, VerifyingSession, now
 	asked := time.Duration(q.Timeout) * time.Millisecond
-	c.timeout = min(max(asked, c.limits.MinTimeout), c.limits.MaxTimeout)
-	ask := c.ask()
+	c.timeout = min(max(asked, c.limits.MinSessionTimeout), c.limits.MaxSessionTimeout)
+	ask := c.validationRequest()
 	return append(do, &ask)
 }
 
-// ask builds the request to the tree to validate the client's session.
-func (c *Conn) ask() responder.Connect {
+// validationRequest builds the request to the tree to validate the client's session.
+func (c *Conn) validationRequest() responder.Connect {
 	return responder.Connect{Conn: c.id, Session: c.request.Session, Password: c.request.Password, LastZxidSeen: c.request.LastZxidSeen}
 }
 
@@ -149,18 +149,18 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 	switch {
 	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry:
 		return do
-	case c.reads:
-		return c.verifiedForReads(v, do)
+	case c.readOnly:
+		return c.onVerifiedReadOnly(v, do)
 	case v.ConnectVerdict == responder.Accepted:
 		return c.admit(false, do)
-	case c.state == VerifyingSession && v.ConnectVerdict == responder.NoSession && c.limits.LocalSessions:
+	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.admit(true, do)
 	case c.state == VerifyingSession:
 		return c.recheck(ReverifyingAfterSync, do)
-	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.NoSession && c.limits.LocalSessions:
+	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.reclaim(do)
 	case v.ConnectVerdict == responder.ClientAhead:
-		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+		return c.stop(because(ClientSeenLaterZxid, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
 	case v.ConnectVerdict == responder.WrongPassword:
 		return c.refuse(WrongPassword, do)
 	}
@@ -170,7 +170,7 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 // recheck sends a sync through the leader, after which the tree actor validates the client's session again.
 func (c *Conn) recheck(as State, do []Effect) []Effect {
 	c.state = as
-	return append(do, &responder.Revalidate{Connect: c.ask()})
+	return append(do, &responder.Revalidate{Connect: c.validationRequest()})
 }
 
 // admit asks the leader to attach the connection to its session, or to create one. For a local session, which only this
@@ -193,7 +193,7 @@ func (c *Conn) admit(local bool, do []Effect) []Effect {
 // lost, and a sync has shown that the upgrade was not committed.
 func (c *Conn) reclaim(do []Effect) []Effect {
 	do = c.admit(true, do)
-	do[len(do)-1].(*sessions.Admit).MissingAfterSync = true
+	do[len(do)-1].(*sessions.Admit).NotFoundAfterSync = true
 	c.state = ReclaimingLocalSession
 	return do
 }
@@ -202,7 +202,7 @@ func (c *Conn) reclaim(do []Effect) []Effect {
 // applied that yet.
 func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
-	case c.reads && c.state == OpeningSession, c.state == ReclaimingLocalSession:
+	case c.readOnly && c.state == OpeningSession, c.state == ReclaimingLocalSession:
 		return c.refuse(SessionExpired, do)
 	case c.state == OpeningSession:
 		return c.recheck(RecheckingExpiry, do)
@@ -214,7 +214,7 @@ func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 
 // refuse tells the client that its session has expired.
 func (c *Conn) refuse(why Reason, do []Effect) []Effect {
-	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.reads, HasReadOnly: c.request.HasReadOnly})
+	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.readOnly, HasReadOnly: c.request.HasReadOnly})
 	return c.finish(because(why, "session", c.request.Session.String()), do)
 }
 
@@ -224,9 +224,9 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 		return do
 	}
 	c.state, c.session, c.generation, c.local = Serving, m.Session, m.Generation, m.IsLocalSession
-	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeper
+	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeperOps
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
-		Password: m.Password, ReadOnly: c.reads, HasReadOnly: c.request.HasReadOnly})
+		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.request.HasReadOnly})
 	c.request = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)
 }

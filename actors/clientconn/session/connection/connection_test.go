@@ -27,27 +27,27 @@ type password struct{}
 func (password) Authenticate(q wire.Request) AuthResult {
 	switch auth := string(q.(*wire.Auth).Auth); auth {
 	case "wrong":
-		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: wrong password")}
+		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because("closed: wrong password")}
 	case "slow":
-		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), Delay: time.Second}
+		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), Delay: time.Second}
 	case "slow, and may stay":
-		return AuthResult{Reply: &responder.PresetReply{}, Delay: time.Second}
+		return AuthResult{Reply: &responder.PrecomputedReply{}, Delay: time.Second}
 	case "stranger":
 		return AuthResult{CloseReason: because("closed: stranger")}
 	default:
-		return AuthResult{IDs: []wire.ID{{Scheme: "digest", ID: auth}}, Reply: &responder.PresetReply{}}
+		return AuthResult{IDs: []wire.ID{{Scheme: "digest", ID: auth}}, Reply: &responder.PrecomputedReply{}}
 	}
 }
 
-func newRig(t testing.TB) *harness {
+func newHarness(t testing.TB) *harness {
 	r := &harness{TB: t, now: time.Unix(1, 0)}
-	r.Conn = New(1, &Limits{MinTimeout: 2 * time.Second, MaxTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second}, password{}, wire.ID{Scheme: "ip", ID: "::1"})
+	r.Conn = New(1, &Limits{MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second}, password{}, wire.ID{Scheme: "ip", ID: "::1"})
 	return r
 }
 
 // serving returns a connection whose client has a session.
 func serving(t testing.TB) *harness {
-	r := newRig(t)
+	r := newHarness(t)
 	r.do = r.Connect(&wire.ConnectRequest{Timeout: 4000}, ServeAll, r.now, r.do)
 	r.do = r.OnSessionVerified(&responder.ConnectResult{}, r.do)
 	r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 3}, r.do)
@@ -82,8 +82,8 @@ func show(f Effect) string {
 	case *responder.Requests:
 		s := "tree"
 		for _, it := range f.Items {
-			if s += fmt.Sprintf(" %d after %d", it.Xid, it.PrecedingWrites); it.Preset != nil {
-				s += fmt.Sprintf(" (%v)", it.Preset.Err)
+			if s += fmt.Sprintf(" %d after %d", it.Xid, it.PrecedingWrites); it.Precomputed != nil {
+				s += fmt.Sprintf(" (%v)", it.Precomputed.Err)
 			}
 		}
 		return fmt.Sprintf("%s as %d", s, len(f.Auth))
@@ -126,7 +126,7 @@ func (r *harness) ask(xid wire.Xid, all ...Frame) {
 var (
 	read       = Frame{Request: &wire.GetData{Path: "/"}}
 	write      = Frame{Request: &wire.SetData{Path: "/"}}
-	large      = Frame{Request: &wire.SetData{Path: "/"}, IsLarge: true}
+	large      = Frame{Request: &wire.SetData{Path: "/"}, NeedsDryRun: true}
 	sync       = Frame{Request: &wire.Sync{Path: "/"}}
 	closeLocal = Frame{Request: &wire.CloseSession{}}
 	ping       = Frame{Request: &wire.Ping{}}
@@ -148,22 +148,22 @@ func TestConn_SessionResumeIsValidatedLocallyAndByTheLeader(t *testing.T) {
 		want     []string
 	}{
 		{"a session that exists", []responder.ConnectVerdict{responder.Accepted}, []string{"admit 7"}},
-		{"this server is a little behind", []responder.ConnectVerdict{responder.NoSession, responder.Accepted}, []string{"recheck 7", "admit 7"}},
+		{"this server is a little behind", []responder.ConnectVerdict{responder.SessionNotFound, responder.Accepted}, []string{"recheck 7", "admit 7"}},
 		{"a wrong password", []responder.ConnectVerdict{responder.WrongPassword, responder.WrongPassword},
 			[]string{"recheck 7", none, "finish: wrong password for the session"}},
-		{"a session that has expired", []responder.ConnectVerdict{responder.NoSession, responder.NoSession},
+		{"a session that has expired", []responder.ConnectVerdict{responder.SessionNotFound, responder.SessionNotFound},
 			[]string{"recheck 7", none, "finish: the session has expired"}},
 		{"an ensemble that has lost later writes, but knows the session", []responder.ConnectVerdict{responder.ClientAhead, responder.ClientAhead},
 			[]string{"recheck 7", "stop: the client has seen a later zxid than this server"}},
 		{"an ensemble that has lost all data", []responder.ConnectVerdict{responder.ClientAheadNoSession, responder.ClientAheadNoSession},
 			[]string{"recheck 7", none, "finish: the session has expired"}},
-		{"a session whose end the tree does not know yet", []responder.ConnectVerdict{responder.Accepted, gone, responder.NoSession},
+		{"a session whose end the tree does not know yet", []responder.ConnectVerdict{responder.Accepted, gone, responder.SessionNotFound},
 			[]string{"admit 7", "recheck 7", none, "finish: the session has expired"}},
 		{"a session that is ended only under the next leader", []responder.ConnectVerdict{responder.Accepted, gone, responder.Accepted, gone},
 			[]string{"admit 7", "recheck 7", "admit 7", "stop: the session has expired"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := newRig(t)
+			r := newHarness(t)
 			r.do = r.Connect(&wire.ConnectRequest{Session: 7}, ServeAll, r.now, r.do)
 			for _, v := range c.verdicts {
 				if v == gone {
@@ -179,17 +179,17 @@ func TestConn_SessionResumeIsValidatedLocallyAndByTheLeader(t *testing.T) {
 
 func TestConn_NegotiatesTheTimeout(t *testing.T) {
 	for asked, want := range map[int32]time.Duration{0: 2 * time.Second, 5000: 5 * time.Second, 1e9: 20 * time.Second, -1: 2 * time.Second} {
-		r := newRig(t)
+		r := newHarness(t)
 		r.Connect(&wire.ConnectRequest{Timeout: asked}, ServeAll, r.now, nil)
 		if r.Timeout() != want {
 			t.Errorf("a client that asks for %d ms gets %v, want %v", asked, r.Timeout(), want)
 		}
 	}
-	r := newRig(t)
+	r := newHarness(t)
 	r.do = r.Connect(&wire.ConnectRequest{}, ServeNothing, r.now, nil)
 	r.expect("stop: this server is not serving clients")
 
-	r = newRig(t) // without a leader, a ClickHouse client is told to try another server
+	r = newHarness(t) // without a leader, a ClickHouse client is told to try another server
 	do := r.Connect(&wire.ConnectRequest{Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true}, ReadOnly: true}, ServeReadOnly, r.now, nil)
 	if answer, ok := do[0].(*wire.ConnectResponse); !ok || answer.Protocol != wire.ProtocolRefused || answer.Session != 0 || r.State() != Ended {
 		t.Errorf("got %+v; want a refusal with session 0 and a closed connection", do)
@@ -270,7 +270,7 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.ask(5, write)
 	r.expect(lost...)
 	r.do = r.OnSyncsAnswered(1, r.do) // sent by the tree before it learned of the leader loss
-	r.do = r.OnAnsweredCount(2, r.do)
+	r.do = r.OnAnsweredRequestCount(2, r.do)
 	r.do = r.LeaderFound(r.do)
 	r.expect("sync 3")
 	r.do = r.OnSyncsAnswered(1, r.do)
@@ -281,13 +281,13 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderLost(r.do)
 	r.do = r.DryRunPassed(r.do) // sent by the tree before it learned of the leader loss
 	r.do = r.LeaderFound(r.do)
-	r.do = r.OnAnsweredCount(1, r.do)
+	r.do = r.OnAnsweredRequestCount(1, r.do)
 	r.expect("try 1", lost[0], lost[1], "try 1")
 
 	r = serving(t)
 	r.ask(1, write, sync)
 	r.do = r.LeaderLost(r.do)
-	r.do = r.OnAnsweredCount(0, r.do)
+	r.do = r.OnAnsweredRequestCount(0, r.do)
 	r.expect("order 1", "sync 2", lost[0], lost[1], "stop: the leader was lost during a write, whose outcome is unknown")
 
 	r = serving(t)
@@ -301,7 +301,7 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderLost(r.do)
 	r.do = r.LeaderFound(r.do)
 	r.do = r.LeaderWaitElapsed(1, r.do) // a new leader appears before the tree has counted its answers
-	r.do = r.OnAnsweredCount(0, r.do)
+	r.do = r.OnAnsweredRequestCount(0, r.do)
 	r.expect(lost...)
 	r.ask(1, write)
 	r.expect("order 1")
@@ -366,7 +366,7 @@ func TestConn_FailedAuthDelaysLaterRequests(t *testing.T) {
 	r.ask(1, auth("slow, and may stay"), auth("a"), read)
 	r.do = r.LeaderLost(r.do)
 	r.do = r.AuthDelayElapsed(r.do)
-	r.do = r.OnAnsweredCount(0, r.do)
+	r.do = r.OnAnsweredRequestCount(0, r.do)
 	r.expect("DelayAuthReply {1s}", "CountAnswered {}", "WaitForLeader {1 4s}")
 	r.do = r.LeaderFound(r.do)
 	r.expect("tree 1 after 0 (Ok) as 1", "SetIdentities [{ip ::1} {digest a}]", "tree 2 after 0 (Ok) 3 after 0 as 2")
@@ -391,7 +391,7 @@ func TestConn_RequiredAuthDisconnectsAnonymousClients(t *testing.T) {
 		{closeLocal, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "DroppedRequests 1"}},
 	} {
 		r := serving(t)
-		r.limits.RequiredSchemes = []string{"sasl", "digest"}
+		r.limits.RequiredAuthSchemes = []string{"sasl", "digest"}
 		r.ask(1, c.first, read)
 		r.expect(c.want...)
 	}

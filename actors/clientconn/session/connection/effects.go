@@ -13,8 +13,8 @@ import (
 //	*responder.Connect               ask the tree whether the client may attach (OnSessionVerified)
 //	*responder.Requests              send requests to the tree (OnSyncsAnswered)
 //	SetIdentities                    tell the tree the client's identities
-//	CountAnswered                    ask the tree how many requests the lost leader has answered (OnAnsweredCount)
-//	*sessions.Admit                  ask the leader for a session (AttachSession, OnSessionRefused, OnRedirect or
+//	CountAnswered                    ask the tree how many requests the lost leader has answered (OnAnsweredRequestCount)
+//	*sessions.Admit                  ask the leader for a session (AttachSession, OnSessionRefused, OnRedirectToOtherServer or
 //	                                 OnSessionEnded); for a new session, the caller adds the password
 //	*sessions.Submit                 send writes to the leader
 //	*responder.Sync, DryRun          send them to the leader; then the tree answers (OnSyncsAnswered or DryRunPassed)
@@ -59,20 +59,20 @@ type Reason string
 
 // Reasons why a connection is refused or closed.
 const (
-	NotServing            Reason = "connection refused: this server is not serving clients"
-	ReadOnlyNotAccepted   Reason = "connection refused: this server has no leader and serves only reads, and the client does not accept a read-only server"
-	GlobalSessionReadOnly Reason = "connection refused: this server has no leader and is read-only, so it cannot resume a global session"
-	ReadOnlyModeEnded     Reason = "connection closed: this server has left read-only mode"
-	LaterZxidSeen         Reason = "connection refused: the client has seen a later zxid than this server"
-	WrongPassword         Reason = "connection refused: wrong password for the session"
-	SessionExpired        Reason = "connection refused: the session has expired"
-	BadRequest            Reason = "connection closed: malformed request"
-	UnknownOperation      Reason = "connection closed: unknown operation"
-	AuthRequired          Reason = "connection closed: the client has not authenticated, and this server requires authentication"
-	TooManyIdentities     Reason = "connection closed: the client's authenticated identities exceed the size limit"
-	LostLeader            Reason = "connection closed: this server has lost its leader"
-	OutcomeUnknown        Reason = "connection closed: the leader was lost during a write, whose outcome is unknown"
-	NoLeader              Reason = "connection closed: no leader was elected in time"
+	NotServing                  Reason = "connection refused: this server is not serving clients"
+	ReadOnlyNotAccepted         Reason = "connection refused: this server has no leader and serves only reads, and the client does not accept a read-only server"
+	GlobalSessionInReadOnlyMode Reason = "connection refused: this server has no leader and is read-only, so it cannot resume a global session"
+	ReadOnlyModeEnded           Reason = "connection closed: this server has left read-only mode"
+	ClientSeenLaterZxid         Reason = "connection refused: the client has seen a later zxid than this server"
+	WrongPassword               Reason = "connection refused: wrong password for the session"
+	SessionExpired              Reason = "connection refused: the session has expired"
+	BadRequest                  Reason = "connection closed: malformed request"
+	UnknownOperation            Reason = "connection closed: unknown operation"
+	AuthRequired                Reason = "connection closed: the client has not authenticated, and this server requires authentication"
+	TooManyIdentities           Reason = "connection closed: the client's authenticated identities exceed the size limit"
+	LostLeader                  Reason = "connection closed: this server has lost its leader"
+	WriteOutcomeUnknown         Reason = "connection closed: the leader was lost during a write, whose outcome is unknown"
+	NoLeader                    Reason = "connection closed: no leader was elected in time"
 )
 
 func because(r Reason, fields ...any) *CloseReason { return &CloseReason{r, fields} }
@@ -85,8 +85,8 @@ type Authenticator interface {
 
 // AuthResult is the result of an authentication attempt.
 type AuthResult struct {
-	IDs         []wire.ID              // the authenticated identities
-	Reply       *responder.PresetReply // nil: the connection ends without an answer
-	CloseReason *CloseReason           // why the connection is closed; nil if it stays open
-	Delay       time.Duration          // time before the answer; other requests wait meanwhile
+	IDs         []wire.ID                   // the authenticated identities
+	Reply       *responder.PrecomputedReply // nil: the connection ends without an answer
+	CloseReason *CloseReason                // why the connection is closed; nil if it stays open
+	Delay       time.Duration               // time before the answer; other requests wait meanwhile
 }

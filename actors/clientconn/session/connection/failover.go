@@ -15,7 +15,7 @@ func (c *Conn) PauseWrites() { c.paused = true }
 // retained (resubmit.go). Syncs and dry runs change nothing, and are sent again.
 func (c *Conn) LeaderLost(do []Effect) []Effect {
 	c.paused = false
-	if c.reads && c.state < Ending {
+	if c.readOnly && c.state < Ending {
 		return c.stop(because(NotServing), do)
 	}
 	switch c.state {
@@ -29,8 +29,8 @@ func (c *Conn) LeaderLost(do []Effect) []Effect {
 		return c.finish(because(LostLeader), do)
 	}
 	c.state = LeaderLost
-	c.losses++
-	return append(c.countAnswered(do), WaitForLeader{TimerID: c.losses, Timeout: c.leaderWait()})
+	c.leaderLosses++
+	return append(c.countAnswered(do), WaitForLeader{TimerID: c.leaderLosses, Timeout: c.leaderWait()})
 }
 
 func (c *Conn) countAnswered(do []Effect) []Effect {
@@ -50,16 +50,16 @@ func (c *Conn) leaderWait() time.Duration {
 	return first + time.Duration(share*float64(last-first))
 }
 
-// OnAnsweredCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
+// OnAnsweredRequestCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
 // is still unanswered, the connection is closed, unless the write can be resubmitted. Only the latest count matters.
-func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
+func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
 	if c.counting--; c.counting > 0 || c.state != LeaderLost && c.state != Resuming {
 		return do
 	}
 	writes := int(c.forwarded-answered) - len(c.pending) // unanswered
 	switch {
 	case writes > 0 && !c.retains(writes):
-		return c.stop(because(OutcomeUnknown), do)
+		return c.stop(because(WriteOutcomeUnknown), do)
 	case c.state == LeaderLost:
 		c.state = AwaitingLeader
 		return do
@@ -67,7 +67,7 @@ func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
 		c.retained = nil
 		return c.resume(do)
 	case c.retained.leader == c.leader.ID:
-		return c.stop(because(OutcomeUnknown), do)
+		return c.stop(because(WriteOutcomeUnknown), do)
 	}
 	return c.resume(c.resubmit(writes, do))
 }
@@ -75,7 +75,7 @@ func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
 // LeaderFound resumes the connection under a new leader.
 func (c *Conn) LeaderFound(do []Effect) []Effect {
 	switch {
-	case c.reads && c.state < Ending:
+	case c.readOnly && c.state < Ending:
 		return c.finish(because(ReadOnlyModeEnded), do)
 	case c.state != LeaderLost && c.state != AwaitingLeader:
 	case c.retained != nil: // the new leader may have committed some of these writes
@@ -100,7 +100,7 @@ func (c *Conn) resume(do []Effect) []Effect {
 
 // LeaderWaitElapsed handles the end of a WaitForLeader. If a new leader is already known, the client stays connected.
 func (c *Conn) LeaderWaitElapsed(number int, do []Effect) []Effect {
-	if (c.state == LeaderLost || c.state == AwaitingLeader) && number == c.losses {
+	if (c.state == LeaderLost || c.state == AwaitingLeader) && number == c.leaderLosses {
 		return c.stop(because(NoLeader), do)
 	}
 	return do

@@ -6,7 +6,7 @@ import "testing"
 func (r *harness) changeLeader(answered uint64) {
 	r.Helper()
 	r.do = r.LeaderLost(r.do)
-	r.do = r.OnAnsweredCount(answered, r.do)
+	r.do = r.OnAnsweredRequestCount(answered, r.do)
 	r.expect("CountAnswered {}", "WaitForLeader {1 4s}")
 	r.do = r.LeaderFound(r.do)
 }

@@ -31,7 +31,7 @@ func TestLinearizable_ReadWaitsForTheNextLeader(t *testing.T) {
 	r := linearizable(t)
 	r.ask(1, read)
 	r.LeaderLost(nil)
-	r.do = r.OnAnsweredCount(0, nil)
+	r.do = r.OnAnsweredRequestCount(0, nil)
 	r.expect()
 	r.do = r.LeaderFound(r.do)
 	r.expect("sync 0")

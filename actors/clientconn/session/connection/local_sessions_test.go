@@ -12,7 +12,7 @@ import (
 
 // local returns a connection with a local session.
 func local(t *testing.T, upgrade bool) *harness {
-	r := newRig(t)
+	r := newHarness(t)
 	r.limits.LocalSessions, r.limits.UpgradeSessions = true, upgrade
 	r.do = r.Connect(&wire.ConnectRequest{Timeout: 4000}, ServeAll, r.now, r.do)
 	r.do = r.OnSessionVerified(&responder.ConnectResult{}, r.do)
@@ -39,7 +39,7 @@ func (r *harness) flags() (all []schema.RecordFlags) {
 // TestConn_LocalSessionIsUpgradedByItsFirstEphemeral: if upgrades are enabled, a local session becomes global with its first ephemeral.
 func TestConn_LocalSessionIsUpgradedByItsFirstEphemeral(t *testing.T) {
 	ephemeral := Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}
-	largest := Frame{Request: ephemeral.Request, IsLarge: true}
+	largest := Frame{Request: ephemeral.Request, NeedsDryRun: true}
 	multi := Frame{Request: &wire.Multi{Ops: []wire.Request{&wire.Delete{Path: "/a"}, ephemeral.Request}}}
 	for _, c := range []struct {
 		name    string
@@ -47,9 +47,9 @@ func TestConn_LocalSessionIsUpgradedByItsFirstEphemeral(t *testing.T) {
 		frames  []Frame
 		want    []schema.RecordFlags
 	}{
-		{"not allowed", false, []Frame{ephemeral, ephemeral}, []schema.RecordFlags{schema.FlagLocal, schema.FlagLocal}},
-		{"not allowed, large", false, []Frame{largest}, []schema.RecordFlags{schema.FlagLocal}},
-		{"allowed", true, []Frame{write, ephemeral, write}, []schema.RecordFlags{schema.FlagLocal, 0, 0}},
+		{"not allowed", false, []Frame{ephemeral, ephemeral}, []schema.RecordFlags{schema.FlagLocalSession, schema.FlagLocalSession}},
+		{"not allowed, large", false, []Frame{largest}, []schema.RecordFlags{schema.FlagLocalSession}},
+		{"allowed", true, []Frame{write, ephemeral, write}, []schema.RecordFlags{schema.FlagLocalSession, 0, 0}},
 		{"allowed, in a multi", true, []Frame{multi}, []schema.RecordFlags{0}},
 		{"allowed, large, without a trial", true, []Frame{largest, write}, []schema.RecordFlags{0, 0}},
 	} {
@@ -70,13 +70,13 @@ func TestConn_LocalSessionIsUpgradedByItsFirstEphemeral(t *testing.T) {
 
 // TestConn_ResumesLocalSession: if the tree does not know the session, this server may have it as a local one.
 func TestConn_ResumesLocalSession(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.limits.LocalSessions = true
 	r.do = r.Connect(&wire.ConnectRequest{Session: 7, Password: []byte("a"), Timeout: 4000}, ServeAll, r.now, r.do)
-	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
 	r.expect("verify 7", "admit 7")
 	r.do = r.OnSessionRefused(r.do)
-	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
 	r.expect("recheck 7", "admit 7") // the upgrade may have been sent to a leader that was then lost
 	r.do = r.OnSessionRefused(r.do)
 	r.expect("session 0 for 0 ms", "finish: the session has expired")

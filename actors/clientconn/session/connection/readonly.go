@@ -2,28 +2,28 @@ package connection
 
 import "troupe/actors/data/tree/responder"
 
-// verifiedForReads handles the tree's verdict in read-only mode, where it is final. A global session is refused: the
+// onVerifiedReadOnly handles the tree's verdict in read-only mode, where it is final. A global session is refused: the
 // quorum may have expired it, and its client would wrongly believe that it still holds its locks.
-func (c *Conn) verifiedForReads(v *responder.ConnectResult, do []Effect) []Effect {
+func (c *Conn) onVerifiedReadOnly(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
 	case v.ConnectVerdict == responder.ClientAhead || v.ConnectVerdict == responder.ClientAheadNoSession:
-		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
-	case c.request.Session != 0 && v.ConnectVerdict != responder.NoSession:
-		return c.stop(because(GlobalSessionReadOnly, "session", c.request.Session.String()), do)
+		return c.stop(because(ClientSeenLaterZxid, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+	case c.request.Session != 0 && v.ConnectVerdict != responder.SessionNotFound:
+		return c.stop(because(GlobalSessionInReadOnlyMode, "session", c.request.Session.String()), do)
 	}
 	return c.admit(true, do)
 }
 
-// OnRedirect disconnects a client of a read-only server whose session may have become global.
-func (c *Conn) OnRedirect(do []Effect) []Effect {
+// OnRedirectToOtherServer disconnects a client of a read-only server whose session may have become global.
+func (c *Conn) OnRedirectToOtherServer(do []Effect) []Effect {
 	if c.state != OpeningSession {
 		return do
 	}
-	return c.stop(because(GlobalSessionReadOnly, "session", c.request.Session.String()), do)
+	return c.stop(because(GlobalSessionInReadOnlyMode, "session", c.request.Session.String()), do)
 }
 
 // closeLocal closes a session that only this server knows.
 func (c *Conn) closeLocal(f *Frame, b *batch) {
 	b.writes = append(b.writes, c.newRecord(f))
-	c.last(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied}, nil)
+	c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid}, nil)
 }

@@ -9,7 +9,7 @@ import (
 
 // reading returns a connection to a server without a leader, after the connect request.
 func reading(t *testing.T, session wire.SessionID) *harness {
-	r := newRig(t)
+	r := newHarness(t)
 	r.do = r.Connect(&wire.ConnectRequest{Session: session, Timeout: 4000, ReadOnly: true, HasReadOnly: true}, ServeReadOnly, r.now, r.do)
 	r.do = r.do[:0]
 	return r
@@ -25,7 +25,7 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 	}{
 		{"a new client", 0, responder.Accepted, []string{"admit 0"}},
 		{"a new client that has seen a later zxid", 0, responder.ClientAhead, []string{"stop: the client has seen a later zxid than this server"}},
-		{"a session that the tree does not know", 7, responder.NoSession, []string{"admit 7"}},
+		{"a session that the tree does not know", 7, responder.SessionNotFound, []string{"admit 7"}},
 		{"the same, and the client has seen a later zxid", 7, responder.ClientAheadNoSession, []string{"stop: the client has seen a later zxid than this server"}},
 		{"a session of the ensemble", 7, responder.Accepted, []string{"stop: this server has no leader and is read-only, so it cannot resume a global session"}},
 		{"the same with a wrong password", 7, responder.WrongPassword, []string{"stop: this server has no leader and is read-only, so it cannot resume a global session"}},
@@ -36,7 +36,7 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 			r.expect(c.want...)
 		})
 	}
-	r := newRig(t)
+	r := newHarness(t)
 	r.do = r.Connect(&wire.ConnectRequest{HasReadOnly: true}, ServeReadOnly, r.now, r.do)
 	r.expect("stop: this server has no leader and serves only reads, and the client does not accept a read-only server")
 }
@@ -64,15 +64,15 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 	})
 	t.Run("a session that has ended", func(t *testing.T) {
 		r := reading(t, 7)
-		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
+		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
 		r.do = r.OnSessionRefused(r.do)
 		r.expect("admit 7", "session 0 for 0 ms", "finish: the session has expired")
 	})
 	t.Run("a session that may be the ensemble's", func(t *testing.T) {
 		r := reading(t, 7)
-		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
-		r.do = r.OnRedirect(r.do)
-		r.do = r.OnRedirect(r.do) // no effect is expected: the connection has already ended
+		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
+		r.do = r.OnRedirectToOtherServer(r.do)
+		r.do = r.OnRedirectToOtherServer(r.do) // no effect is expected: the connection has already ended
 		r.expect("admit 7", "stop: this server has no leader and is read-only, so it cannot resume a global session")
 	})
 	t.Run("a leader is found", func(t *testing.T) {

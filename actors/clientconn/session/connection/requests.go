@@ -17,7 +17,7 @@ import (
 type Frame struct {
 	Xid             wire.Xid
 	Op              wire.OpCode
-	IsLarge         bool // a large write gets a dry run before it is proposed
+	NeedsDryRun     bool // a large write gets a dry run before it is proposed
 	OverMemoryLimit bool // the client holds too much memory, and the request would add to that
 	Body            []byte
 	Request         wire.Request      // nil if the request is malformed
@@ -26,9 +26,9 @@ type Frame struct {
 	synced          bool              // a read barrier was sent after the request arrived
 }
 
-// reservedItems caps the capacity that is preallocated for a batch's reads, since only a small part of a long queue may
+// maxPreallocatedReads caps the capacity that is preallocated for a batch's reads, since only a small part of a long queue may
 // be routed at a time.
-const reservedItems = 64
+const maxPreallocatedReads = 64
 
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
 // number of writes that precede it.
@@ -85,7 +85,7 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	var b batch
 	if len(all) > 1 && !all[0].Op.IsWrite() { // preallocate: a batch that starts with a read probably has only reads
-		b.items = make([]responder.QueuedRequest, 0, min(len(all), reservedItems))
+		b.items = make([]responder.QueuedRequest, 0, min(len(all), maxPreallocatedReads))
 	}
 	for i := range all {
 		if c.mustWait(&all[i]) {
@@ -136,23 +136,23 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	switch {
 	case f.Op == wire.OpAuth || f.Op == wire.OpSasl:
 		return c.identify(f, b, do)
-	case len(c.limits.RequiredSchemes) > 0 && !c.authenticated():
-		c.last(f, b, &responder.PresetReply{Err: wire.SessionClosedSasl}, because(AuthRequired, "by", strings.Join(c.limits.RequiredSchemes, ", ")))
+	case len(c.limits.RequiredAuthSchemes) > 0 && !c.authenticated():
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl}, because(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
 	case f.Op.Access() == wire.AccessRefused, f.Op.OfKeeper() && !c.forKeeper:
-		c.last(f, b, &responder.PresetReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented}, because(UnknownOperation, "operation", int(f.Op)))
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented}, because(UnknownOperation, "operation", int(f.Op)))
 	case f.Op.Access() == wire.AccessDisconnect:
 		return c.stop(because(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
 	case f.Op == wire.OpCloseSession && c.local:
 		c.closeLocal(f, b)
-	case c.reads && (f.Op == wire.OpSync || f.Op.IsWrite()): // syncs and writes need a leader
-		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.NotReadOnly})
+	case c.readOnly && (f.Op == wire.OpSync || f.Op.IsWrite()): // syncs and writes need a leader
+		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.NotReadOnly})
 	case f.Op == wire.OpCloseSession:
 		c.propose(c.newRecord(f), b)
 		c.state = Ending
 	case f.Err != nil && !spendsZxid(f):
-		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.MarshallingError})
+		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.MarshallingError})
 	case f.OverMemoryLimit:
-		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.SystemError})
+		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.SystemError})
 	case f.Op.IsWrite():
 		c.write(f, b)
 	case f.Op == wire.OpSync:
@@ -160,7 +160,7 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	case f.Op == wire.OpPing:
 		b.items = append(b.items, responder.QueuedRequest{Xid: wire.XidPing, PrecedingWrites: c.forwarded, Request: f.Request})
 	default:
-		if q, ok := f.Request.(*wire.GetData); ok && q.Path == znode.FeaturesPath {
+		if q, ok := f.Request.(*wire.GetData); ok && q.Path == znode.KeeperFeatureFlagsPath {
 			c.forKeeper = true
 		}
 		b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Request: f.Request})
@@ -173,15 +173,15 @@ func spendsZxid(f *Frame) bool {
 	return f.Op == wire.OpMulti && !errors.Is(f.Err, wire.ErrNullACL)
 }
 
-// ready answers a request with a preset reply. It still passes through the tree, to keep its place in the reply order.
-func (c *Conn) ready(f *Frame, b *batch, r *responder.PresetReply) {
-	b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Preset: r})
+// replyPreset answers a request with a preset reply. It still passes through the tree, to keep its place in the reply order.
+func (c *Conn) replyPreset(f *Frame, b *batch, r *responder.PrecomputedReply) {
+	b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Precomputed: r})
 }
 
-// last answers a request, and then closes the connection.
-func (c *Conn) last(f *Frame, b *batch, r *responder.PresetReply, why *CloseReason) {
+// replyAndClose answers a request, and then closes the connection.
+func (c *Conn) replyAndClose(f *Frame, b *batch, r *responder.PrecomputedReply, why *CloseReason) {
 	r.Close = true
-	c.ready(f, b, r)
+	c.replyPreset(f, b, r)
 	c.state, c.end = Ending, why
 }
 
@@ -189,10 +189,10 @@ func (c *Conn) last(f *Frame, b *batch, r *responder.PresetReply, why *CloseReas
 func (c *Conn) newRecord(f *Frame) schema.Record {
 	flags := schema.RecordFlags(0)
 	if c.local {
-		flags = schema.FlagLocal
+		flags = schema.FlagLocalSession
 	}
 	if c.forKeeper && c.keeperFlag {
-		flags |= schema.FlagKeeper
+		flags |= schema.FlagKeeperClient
 	}
 	return schema.Record{Op: f.Op, Session: c.session, SessionGeneration: c.generation, Cxid: f.Xid, Flags: flags,
 		Auth: c.identities, Body: f.Body, Request: f.Request, DecodeErr: f.Err}
@@ -206,7 +206,7 @@ func (c *Conn) write(f *Frame, b *batch) {
 		c.local = false
 		c.propose(c.newRecord(f), b)
 		c.retained = nil // the next role would not repeat the upgrade
-	case f.IsLarge:
+	case f.NeedsDryRun:
 		c.await(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
 	default:
 		c.propose(c.newRecord(f), b)
@@ -236,7 +236,7 @@ func (c *Conn) authenticate(f *Frame) time.Duration {
 	if f.Op != wire.OpAuth && f.Op != wire.OpSasl || f.Err != nil || c.authResult != nil {
 		return 0
 	}
-	p := c.identifier.Authenticate(f.Request)
+	p := c.authenticator.Authenticate(f.Request)
 	c.authResult = &p
 	return p.Delay
 }
@@ -251,7 +251,7 @@ func (c *Conn) AuthDelayElapsed(do []Effect) []Effect {
 
 // authenticated reports whether the client has an identity of a required scheme.
 func (c *Conn) authenticated() bool {
-	return slices.ContainsFunc(c.identities, func(id wire.ID) bool { return slices.Contains(c.limits.RequiredSchemes, id.Scheme) })
+	return slices.ContainsFunc(c.identities, func(id wire.ID) bool { return slices.Contains(c.limits.RequiredAuthSchemes, id.Scheme) })
 }
 
 // identify answers an authentication request, and adds the new identities. Earlier requests keep the identities that
@@ -265,12 +265,12 @@ func (c *Conn) identify(f *Frame, b *batch, do []Effect) []Effect {
 	if p.Reply == nil {
 		return c.stop(p.CloseReason, b.send(c, do))
 	}
-	all := c.withMore(p.IDs)
+	all := c.withIdentities(p.IDs)
 	if n := size(all); n > maxIdentities {
-		p = AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
+		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
 	}
 	if p.CloseReason != nil {
-		c.last(f, b, p.Reply, p.CloseReason)
+		c.replyAndClose(f, b, p.Reply, p.CloseReason)
 		return do
 	}
 	if len(all) > len(c.identities) {
@@ -278,13 +278,13 @@ func (c *Conn) identify(f *Frame, b *batch, do []Effect) []Effect {
 		c.identities = all
 		do = append(do, SetIdentities(all))
 	}
-	c.ready(f, b, p.Reply)
+	c.replyPreset(f, b, p.Reply)
 	return do
 }
 
-// withMore returns a copy of the connection's identities with more added. Writes in flight still refer to the current
+// withIdentities returns a copy of the connection's identities with more added. Writes in flight still refer to the current
 // slice.
-func (c *Conn) withMore(more []wire.ID) []wire.ID {
+func (c *Conn) withIdentities(more []wire.ID) []wire.ID {
 	all := slices.Clone(c.identities)
 	for _, id := range more {
 		if !slices.Contains(all, id) {

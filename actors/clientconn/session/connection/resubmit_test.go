@@ -26,7 +26,7 @@ func (r *harness) replies(xids ...wire.Xid) {
 // far.
 func (r *harness) losesLeader(answered uint64) {
 	r.LeaderLost(nil)
-	r.do = r.OnAnsweredCount(answered, nil)
+	r.do = r.OnAnsweredRequestCount(answered, nil)
 }
 
 // findsLeader simulates the election of a new leader, by which time the given number of requests are answered.
@@ -35,7 +35,7 @@ func (r *harness) findsLeader(l sessions.LeaderInfo, answered uint64) {
 	r.SetLeader(l)
 	r.do = r.LeaderFound(r.do)
 	r.expect("CountAnswered {}")
-	r.do = r.OnAnsweredCount(answered, r.do)
+	r.do = r.OnAnsweredRequestCount(answered, r.do)
 }
 
 func TestResubmit_SendsOnlyUncommittedWritesAndKeepsTheirOrder(t *testing.T) {
@@ -74,7 +74,7 @@ func TestResubmit_IgnoresACountFromBeforeTheNewLeader(t *testing.T) {
 	r.do = nil
 	r.findsLeader(sessions.LeaderInfo{ID: 2}, 0)
 	r.expect()
-	r.do = r.OnAnsweredCount(1, r.do)
+	r.do = r.OnAnsweredRequestCount(1, r.do)
 	r.ask(2, write)
 	r.expect("order 2")
 }

@@ -25,8 +25,8 @@ func (s *ApacheDigest) Init(t *znode.Tree) {
 	}
 }
 
-// leave subtracts from the total the digests of the znodes that txn is about to change. s may be nil.
-func (s *ApacheDigest) leave(t *znode.Tree, txn *znode.Txn) {
+// subtractOld subtracts from the total the digests of the znodes that txn is about to change. s may be nil.
+func (s *ApacheDigest) subtractOld(t *znode.Tree, txn *znode.Txn) {
 	if s == nil {
 		return
 	}
@@ -36,21 +36,21 @@ func (s *ApacheDigest) leave(t *znode.Tree, txn *znode.Txn) {
 	}
 	slices.Sort(s.paths)
 	s.paths = slices.Compact(s.paths)
-	s.total -= s.parts(t)
+	s.total -= s.changedSum(t)
 }
 
-// enter adds to the total the new digests of the znodes that a transaction has changed, and calls OnDigest. s may be
+// addNew adds to the total the new digests of the znodes that a transaction has changed, and calls OnDigest. s may be
 // nil.
-func (s *ApacheDigest) enter(t *znode.Tree) {
+func (s *ApacheDigest) addNew(t *znode.Tree) {
 	if s == nil {
 		return
 	}
-	s.total += s.parts(t)
+	s.total += s.changedSum(t)
 	s.OnDigest(t.AppliedZxid(), s.total)
 }
 
-// parts returns the sum of NodeDigest for the znodes that the current record changes.
-func (s *ApacheDigest) parts(t *znode.Tree) (sum uint64) {
+// changedSum returns the sum of NodeDigest for the znodes that the current record changes.
+func (s *ApacheDigest) changedSum(t *znode.Tree) (sum uint64) {
 	for _, path := range s.paths {
 		if z, _ := t.Lookup(path); z != nil {
 			sum += s.NodeDigest(path, z)

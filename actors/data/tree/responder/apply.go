@@ -15,23 +15,23 @@ import (
 func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 	txn, out := znode.Evaluate(c.tree, r)
 	c.view.adoptFlags(r)
-	c.sum.leave(c.tree, &txn)
+	c.sum.subtractOld(c.tree, &txn)
 	c.events = c.tree.ApplyTxn(r, &txn, c.events[:0])
-	c.sum.enter(c.tree)
+	c.sum.addNew(c.tree)
 	for i := range c.events {
 		e := &c.events[i]
 		c.notifier.fire(e, func(cn *conn) { c.notifier.notify(cn, e.Type, e.Path, r.Zxid) })
 	}
-	if clear(c.events); cap(c.events) > keptEvents {
+	if clear(c.events); cap(c.events) > maxReusedEvents {
 		c.events = nil
 	}
-	c.applied(r, &txn, &out)
+	c.afterApply(r, &txn, &out)
 	return out
 }
 
-// applied does the bookkeeping after a record is applied: it updates the digest history and the audit log, replies to
+// afterApply does the bookkeeping after a record is applied: it updates the digest history and the audit log, replies to
 // the client, and answers the requests that waited for this zxid. The caller fires the record's own watch events.
-func (c *Responder) applied(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
+func (c *Responder) afterApply(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 	c.notifier.announce(r)
 	c.reader.dropSharedList(txn)
 	c.digests.note(r.Zxid, c.tree.Digest())
@@ -39,12 +39,12 @@ func (c *Responder) applied(r *schema.Record, txn *znode.Txn, out *znode.Outcome
 	if cn := c.table.attach[r.Session]; cn != nil {
 		c.answerWrite(cn, r, *out)
 	}
-	c.answerReached()
+	c.answerAwaiting()
 }
 
-// keptEvents is the largest event buffer that is reused for the next record. Closing a session can fire a million
+// maxReusedEvents is the largest event buffer that is reused for the next record. Closing a session can fire a million
 // events.
-const keptEvents = 1 << 10
+const maxReusedEvents = 1 << 10
 
 // answerWrite sends the outcome of a record to the connection of its session.
 func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
@@ -55,14 +55,14 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		return
 	case r.Op == wire.OpCreateSession && mine:
 		s, _ := c.tree.Session(r.Session)
-		c.table.greet(cn, s)
+		c.table.markAttached(cn, s)
 		return
 	case mine:
 		if cn.clickHouse() {
 			out = c.view.outcomeForClickHouse(r, out)
 		}
 		c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.Cxid, Zxid: r.Zxid, Err: out.Err}, Body: out.Body})
-		c.returned(cn)
+		c.onWriteAnswered(cn)
 	}
 	switch {
 	case c.table.attach[r.Session] != cn:
@@ -83,27 +83,27 @@ func closed(byClient bool) string {
 // AnswerWhenApplied answers a Sync, Revalidate or DryRun as soon as its zxid has been applied.
 func (c *Responder) AnswerWhenApplied(m *AwaitZxid) {
 	c.waiting = append(c.waiting, *m)
-	c.answerReached()
+	c.answerAwaiting()
 }
 
-// answerReached answers the queued syncs, session revalidations and dry runs whose zxid has now been applied.
-func (c *Responder) answerReached() {
+// answerAwaiting answers the queued syncs, session revalidations and dry runs whose zxid has now been applied.
+func (c *Responder) answerAwaiting() {
 	n := 0
 	for ; n < len(c.waiting) && c.waiting[n].Zxid <= c.tree.AppliedZxid(); n++ {
 		switch w := c.waiting[n].Request.(type) {
 		case *Revalidate:
 			v := c.Connect(&w.Connect)
-			c.table.tell(w.Conn, &v)
+			c.table.queueMessage(w.Conn, &v)
 		case *Sync:
 			if cn := c.table.conns[w.Conn]; cn != nil && w.Barrier {
 				cn.syncs++
 				c.table.touch(cn)
-				c.returned(cn)
+				c.onWriteAnswered(cn)
 			} else if cn != nil {
 				c.answerSync(cn, w.Xid, znode.Outcome{Body: &wire.PathReply{Path: w.Path}})
 			}
 		case *DryRun:
-			if c.slice > 0 && c.EstimateChanges(&w.Record) > c.slice {
+			if c.chunkSize > 0 && c.EstimateChanges(&w.Record) > c.chunkSize {
 				c.trials = append(c.trials, IncrementalDryRun{w})
 			} else {
 				c.dryRun(w, nil)
@@ -119,7 +119,7 @@ func (c *Responder) answerReached() {
 func (c *Responder) answerSync(cn *conn, xid wire.Xid, out znode.Outcome) {
 	cn.syncs++
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid, Zxid: c.tree.AppliedZxid(), Err: out.Err}, Body: out.Body})
-	c.returned(cn)
+	c.onWriteAnswered(cn)
 }
 
 // dryRun evaluates a write without applying it. If the write would change nothing, this server replies to the client
@@ -132,7 +132,7 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 		return
 	}
 	r := w.Record
-	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.ConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion() // set the flags and the version as the leader would
+	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.PerConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion() // set the flags and the version as the leader would
 	txn, out := c.tree.EvaluateIncrementally(&r, pause)
 	final := out.Err == wire.OK || r.ClusterVersion >= schema.MaxClusterVersion
 	if len(txn.Changes)+len(txn.DeferredRemovals) == 0 && out.Panic == nil && final {
@@ -142,7 +142,7 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	}
 	cn.tried = true
 	c.table.touch(cn)
-	c.returned(cn)
+	c.onWriteAnswered(cn)
 }
 
 // CountAnswered is called after the leader was lost, and returns how many of a connection's forwarded requests were

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAttach_ResumeMovesTheSession(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.commit(1, 1, create("/a", "x"))
@@ -38,7 +38,7 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 }
 
 func TestAttach_ToAnEndedSessionReportsExpiry(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1})
 	r.expect(1, "expired: session expired while it was being resumed")
 	if len(r.table.conns) != 0 || len(r.table.attach) != 0 {
@@ -49,7 +49,7 @@ func TestAttach_ToAnEndedSessionReportsExpiry(t *testing.T) {
 // TestAttach_LocalSessionIsServedWithoutACreateSessionTxn: the client is served without a record for its session, and
 // the leader is not told of it.
 func TestAttach_LocalSessionIsServedWithoutACreateSessionTxn(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 7)
 	r.commit(1, 1, create("/a", "x"))
 	r.Attach(&Attach{Conn: 2, Session: 8, Generation: 1, TimeoutMillis: 4000, IsNew: true, Password: []byte("p")})
@@ -67,7 +67,7 @@ func TestAttach_LocalSessionIsServedWithoutACreateSessionTxn(t *testing.T) {
 }
 
 func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	for _, c := range []struct {
 		ask  Connect
@@ -78,7 +78,7 @@ func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
 		{Connect{Session: 0x10, Password: []byte("secret")}, Accepted},
 		{Connect{Session: 0x10, Password: []byte("wrong")}, WrongPassword},
 		{Connect{Session: 0x10}, WrongPassword},
-		{Connect{Session: 0x11, Password: []byte("secret")}, NoSession},
+		{Connect{Session: 0x11, Password: []byte("secret")}, SessionNotFound},
 		{Connect{Session: 0x10, Password: []byte("wrong"), LastZxidSeen: 2}, ClientAhead},
 		{Connect{Session: 0x11, LastZxidSeen: 2}, ClientAheadNoSession},
 	} {

@@ -17,15 +17,15 @@ type Audit func(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool)
 // auditor calls the Audit callback and counts quota refusals. It remembers which sessions were attached to this server
 // even after they disconnect, so that their last requests are audited too.
 type auditor struct {
-	tell    Audit                                       // the audit callback; nil if only quota refusals are counted
-	here    map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
-	refused volumes                                     // writes of this server's clients that a quota has refused
+	callback    Audit                                       // the audit callback; nil if only quota refusals are counted
+	generations map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
+	refused     namespaceStats                              // writes of this server's clients that a quota has refused
 }
 
 // SetAudit sets the audit callback, which may be nil, and starts counting quota refusals. Call it before any other
 // method.
 func (c *Responder) SetAudit(a Audit) {
-	c.audit = &auditor{tell: a, here: make(map[wire.SessionID]schema.SessionGeneration)}
+	c.audit = &auditor{callback: a, generations: make(map[wire.SessionID]schema.SessionGeneration)}
 	c.inspector.audit = c.audit
 }
 
@@ -41,32 +41,32 @@ func (a *auditor) refusals(namespace string) int64 {
 // attached notes that a session has a connection to this server.
 func (a *auditor) attached(id wire.SessionID, g schema.SessionGeneration) {
 	if a != nil {
-		a.here[id] = g
+		a.generations[id] = g
 	}
 }
 
-// left removes a local session from the auditor. A local session ends without a closeSession record.
-func (a *auditor) left(id wire.SessionID) {
+// forgetLocalSession removes a local session from the auditor. A local session ends without a closeSession record.
+func (a *auditor) forgetLocalSession(id wire.SessionID) {
 	if a != nil {
-		delete(a.here, id)
+		delete(a.generations, id)
 	}
 }
 
 // prune forgets the sessions that do not exist any more.
 func (a *auditor) prune(exists func(wire.SessionID) bool) {
 	if a != nil {
-		maps.DeleteFunc(a.here, func(id wire.SessionID, _ schema.SessionGeneration) bool { return !exists(id) })
+		maps.DeleteFunc(a.generations, func(id wire.SessionID, _ schema.SessionGeneration) bool { return !exists(id) })
 	}
 }
 
-// UnverifiedSuffix is appended to a digest user name in the audit log if no ACL confirms the user's password. With the
+// UnverifiedUserSuffix is appended to a digest user name in the audit log if no ACL confirms the user's password. With the
 // digest scheme, a client can claim any name.
-const UnverifiedSuffix = "(unproven)"
+const UnverifiedUserSuffix = "(unproven)"
 
 // audited returns a record as the audit log should see it. In a reconfiguration, digest names that no ACL contains are
 // marked as unverified.
 func (c *Responder) audited(r *schema.Record) *schema.Record {
-	if r.Op != wire.OpReconfigured || c.audit == nil || c.audit.tell == nil {
+	if r.Op != wire.OpReconfigured || c.audit == nil || c.audit.callback == nil {
 		return r
 	}
 	marked := *r
@@ -75,7 +75,7 @@ func (c *Responder) audited(r *schema.Record) *schema.Record {
 		// In a list of identities, the super user's name follows the entry of the scheme "super".
 		super := i > 0 && r.Auth[i-1].Scheme == "super"
 		if id.Scheme == "digest" && !super && !c.tree.ACLMentions(id, znode.ConfigPath) {
-			marked.Auth[i].ID = authn.UserName(id) + UnverifiedSuffix
+			marked.Auth[i].ID = authn.UserName(id) + UnverifiedUserSuffix
 		}
 	}
 	return &marked
@@ -85,18 +85,18 @@ func (a *auditor) note(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 	if a == nil {
 		return
 	}
-	if out.OverQuota != "" && a.ofClientHere(r) {
-		a.refused.add(out.OverQuota, 0)
+	if out.OverQuotaPath != "" && a.ofClientHere(r) {
+		a.refused.add(out.OverQuotaPath, 0)
 	}
-	if a.tell != nil {
+	if a.callback != nil {
 		t, o := *txn, *out // pass copies, so that txn and out do not escape to the heap when auditing is off
-		a.tell(r, &t, &o, a.ofClientHere(r))
+		a.callback(r, &t, &o, a.ofClientHere(r))
 	}
 	if txn.ClosesSession {
-		delete(a.here, r.Session)
+		delete(a.generations, r.Session)
 	}
 }
 
 func (a *auditor) ofClientHere(r *schema.Record) bool {
-	return r.SessionGeneration != 0 && a.here[r.Session] == r.SessionGeneration
+	return r.SessionGeneration != 0 && a.generations[r.Session] == r.SessionGeneration
 }

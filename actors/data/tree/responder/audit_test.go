@@ -14,7 +14,7 @@ import (
 // disconnected before the answer.
 func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	var told []string
-	r := newRig(t)
+	r := newHarness(t)
 	r.SetAudit(func(rec *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool) {
 		told = append(told, fmt.Sprintf("%v %v %v %d", rec.Op, out.Err, here, len(txn.Changes)))
 	})
@@ -40,8 +40,8 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	order(cn.generation+1, set("/a", "y")) // a write from another server, to which the session has moved
 	order(0, &wire.CloseSession{})
 	expect("setData Ok true 1", "setData Ok false 1", "closeSession Ok false 0")
-	if len(r.audit.here) != 0 {
-		t.Errorf("the auditor still has sessions %v, want none after they are closed", r.audit.here)
+	if len(r.audit.generations) != 0 {
+		t.Errorf("the auditor still has sessions %v, want none after they are closed", r.audit.generations)
 	}
 
 	r.connect(2, 0x20)
@@ -55,7 +55,7 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 // contains it.
 func TestAudit_ReconfigMarksUnverifiedDigestNames(t *testing.T) {
 	var told [][]wire.ID
-	r := newRig(t)
+	r := newHarness(t)
 	r.SetAudit(func(rec *schema.Record, _ *znode.Txn, _ *znode.Outcome, _ bool) { told = append(told, rec.Auth) })
 	known, invented := wire.ID{Scheme: "digest", ID: "bob:x"}, wire.ID{Scheme: "digest", ID: "eve:y"}
 	r.commit(0, 1, &wire.Create{Kind: wire.OpCreate, Path: "/a", ACL: []wire.ACL{{Perms: wire.PermAll, ID: known}}})

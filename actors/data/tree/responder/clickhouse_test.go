@@ -17,8 +17,8 @@ func clients(t *testing.T) *harness {
 	r.connect(1, 1)
 	r.connect(2, 2)
 	r.connect(3, 3)
-	r.ask(1, read(1, 0, get(znode.FeaturesPath)))
-	r.ask(3, read(1, 0, get(znode.FeaturesPath)), read(2, 0, &wire.WhoAmI{}))
+	r.ask(1, read(1, 0, get(znode.KeeperFeatureFlagsPath)))
+	r.ask(3, read(1, 0, get(znode.KeeperFeatureFlagsPath)), read(2, 0, &wire.WhoAmI{}))
 	r.collect()
 	clear(r.sent)
 	return r
@@ -54,7 +54,7 @@ func TestClickHouse_NonBMPUnicodePathsAreValidOnlyInKeeperMode(t *testing.T) {
 	r := clients(t)
 	r.commit(2, 1, create("/😀", ""))
 	r.expect(2, "1@4 BadArguments")
-	r.flags = schema.FlagKeeper
+	r.flags = schema.FlagKeeperClient
 	r.commit(1, 2, create("/😀", ""))
 	r.commit(1, 3, set("/😀", "x"))
 	r.commit(1, 4, create("/\n", ""))

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCloseSession_RepliesThenClosesTheConnection(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.commit(1, 1, ephemeral("/e"))
@@ -24,7 +24,7 @@ func TestCloseSession_RepliesThenClosesTheConnection(t *testing.T) {
 }
 
 func TestCloseSession_ByTheLeaderEndsTheConnection(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.commit(1, 1, ephemeral("/e"))
 	r.expect(1, "1@2 /e")

@@ -37,13 +37,13 @@ type conn struct {
 	auth       []wire.ID
 	local      bool // the session is a local session, which is not replicated
 	state      state
-	done       uint64    // how many of its writes and syncs have been answered
-	waiting    []pending // reads queued behind an earlier request that has not been answered
-	kept       kept      // watch events held back while a large record is applied in chunks
-	forKeeper  bool      // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
-	allCodes   bool      // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
-	listing    bool      // a read of many znodes is in progress, and later requests wait for it
-	ephemerals int32     // number of the session's ephemerals as of countedAt
+	done       uint64     // how many of its writes and syncs have been answered
+	waiting    []pending  // reads queued behind an earlier request that has not been answered
+	heldEvents heldEvents // watch events held back while a large record is applied in chunks
+	forKeeper  bool       // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
+	allCodes   bool       // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
+	listing    bool       // a read of many znodes is in progress, and later requests wait for it
+	ephemerals int32      // number of the session's ephemerals as of countedAt
 	countedAt  wire.Zxid
 	outgoing
 }
@@ -110,13 +110,13 @@ func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
 	if z := ct.tree.AppliedZxid(); z != cn.countedAt {
 		cn.ephemerals, cn.countedAt = int32(ct.tree.EphemeralCount(cn.session)), z
 	}
-	h.Watches, h.WatchBytes = ct.watches.CountFor(cn.id)
+	h.Watches, h.WatchBytes = ct.watches.ConnUsage(cn.id)
 	h.Ephemerals = int(cn.ephemerals)
 	return h
 }
 
-// greet marks a connection as attached to its session, and queues the Attached message for it.
-func (ct *connTable) greet(cn *conn, s schema.Session) {
+// markAttached marks a connection as attached to its session, and queues the Attached message for it.
+func (ct *connTable) markAttached(cn *conn, s schema.Session) {
 	cn.state = attached
 	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password, IsLocalSession: cn.local, ClusterVersion: ct.tree.ClusterVersion()}
 	ct.touch(cn)
@@ -160,5 +160,7 @@ func (ct *connTable) sendEvent(cn *conn, event wire.Reply) {
 	cn.out = append(cn.out, event)
 }
 
-// tell queues a message for a connection, to be sent last in the next Flush.
-func (ct *connTable) tell(to watch.ConnID, m any) { ct.messages = append(ct.messages, message{to, m}) }
+// queueMessage queues a message for a connection, to be sent last in the next Flush.
+func (ct *connTable) queueMessage(to watch.ConnID, m any) {
+	ct.messages = append(ct.messages, message{to, m})
+}

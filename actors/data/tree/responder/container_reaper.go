@@ -9,7 +9,7 @@ import (
 func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
 	m.ContainerAgeBase = ins.since
 	var out ExpiredNodes
-	ins.tree.EachExpiringNode(func(path string, z *schema.Znode, children int) bool {
+	ins.tree.EachContainerOrTTLNode(func(path string, z *schema.Znode, children int) bool {
 		if due(z, children, m) {
 			out.Nodes = append(out.Nodes, wire.DeleteContainer{Path: path, Czxid: z.Czxid, Mtime: z.Mtime})
 		}
@@ -30,7 +30,7 @@ func due(z *schema.Znode, children int, m *FindExpiredNodes) bool {
 		return false
 	}
 	if z.Kind == wire.TTL {
-		return m.NowMillis-z.Mtime > z.Owner
+		return m.NowMillis-z.Mtime > z.OwnerOrTTL
 	}
 	return z.ChildrenCreated > 0 || m.NeverUsedMillis > 0 && m.NowMillis-max(z.Mtime, m.ContainerAgeBase) > m.NeverUsedMillis
 }

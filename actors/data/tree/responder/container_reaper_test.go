@@ -10,7 +10,7 @@ import (
 // NeverUsedMillis, but time before SetContainerAgeBase does not count. A container whose children were deleted goes at
 // once.
 func TestReaper_DeletesNeverUsedContainersAfterTheInterval(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	container := func(path string) wire.Request {
 		return &wire.Create{Kind: wire.OpCreateContainer, Path: path, ACL: wire.OpenACL, Mode: wire.ModeContainer}
 	}

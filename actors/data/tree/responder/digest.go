@@ -2,20 +2,20 @@ package responder
 
 import "troupe/wire"
 
-// keptDigests is the number of recent records for which the tree's digest is remembered.
-const keptDigests = 1 << 13
+// digestHistorySize is the number of recent records for which the tree's digest is remembered.
+const digestHistorySize = 1 << 13
 
 // digests is a ring buffer of the tree's digest after each of the most recent records.
 type digests struct {
-	ring [keptDigests]Digest
+	ring [digestHistorySize]Digest
 }
 
 func (d *digests) note(z wire.Zxid, value uint64) {
-	d.ring[uint64(z)%keptDigests] = Digest{z, value}
+	d.ring[uint64(z)%digestHistorySize] = Digest{z, value}
 }
 
 func (d *digests) at(z wire.Zxid) (Digest, bool) {
-	e := d.ring[uint64(z)%keptDigests]
+	e := d.ring[uint64(z)%digestHistorySize]
 	return e, e.Zxid == z && z != 0
 }
 

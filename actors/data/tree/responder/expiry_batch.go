@@ -2,9 +2,9 @@ package responder
 
 import "troupe/wire"
 
-// closeTogether is the maximum number of ephemerals in one batch of expired sessions, unless a single session has more.
+// maxBatchEphemerals is the maximum number of ephemerals in one batch of expired sessions, unless a single session has more.
 // Clients' writes wait about ten milliseconds for such a batch.
-const closeTogether = 2000
+const maxBatchEphemerals = 2000
 
 type (
 	// SizeExpiryBatch asks the tree how many of these expired sessions the leader should close in its next batch. The
@@ -15,11 +15,11 @@ type (
 )
 
 // SizeExpiryBatch returns how many of the expired sessions, counted from the first, can be closed in one batch without
-// deleting more than about closeTogether ephemerals. The batch always includes the first session.
+// deleting more than about maxBatchEphemerals ephemerals. The batch always includes the first session.
 func (ins *inspector) SizeExpiryBatch(m *SizeExpiryBatch) *ExpiryBatch {
 	work := 0
 	for i, id := range m.Sessions {
-		if work += 1 + ins.tree.EphemeralCount(id); work > closeTogether {
+		if work += 1 + ins.tree.EphemeralCount(id); work > maxBatchEphemerals {
 			return &ExpiryBatch{max(1, i)}
 		}
 	}

@@ -23,7 +23,7 @@ type harness struct {
 	flags      schema.RecordFlags // record flags that the harness sets on the records it commits
 }
 
-func newRig(t testing.TB) *harness {
+func newHarness(t testing.TB) *harness {
 	return &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.ConnID][]string{}}
 }
 

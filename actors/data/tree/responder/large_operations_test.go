@@ -59,7 +59,7 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 			}
 			for _, q := range []wire.Request{&wire.ListRecursive{Path: "/p", Limit: znodes}, &wire.GetAllChildrenNumber{Path: "/p"}} {
 				r.ask(1, read(1, 0, q))
-				long := r.LongReads()
+				long := r.TakeLongReads()
 				if len(long) != 1 {
 					t.Errorf("%v ran in one step instead of in chunks", q.Op())
 					continue

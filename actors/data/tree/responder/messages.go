@@ -102,20 +102,20 @@ type QueuedRequest struct {
 	Xid             wire.Xid
 	PrecedingWrites uint64 // number of requests that the connection had sent to the leader before this one
 	Request         wire.Request
-	Preset          *PresetReply // replaces Request if the reply is already known
+	Precomputed     *PrecomputedReply // replaces Request if the reply is already known
 }
 
-// PresetReply is a reply that needs no access to the tree, such as an authentication failure. It passes through the
+// PrecomputedReply is a reply that needs no access to the tree, such as an authentication failure. It passes through the
 // Responder only so that it is sent in order with the connection's other replies.
-type PresetReply struct {
-	Zxid  wire.Zxid // zxid of the reply header; ZxidApplied selects the last applied zxid
+type PrecomputedReply struct {
+	Zxid  wire.Zxid // zxid of the reply header; UseLastAppliedZxid selects the last applied zxid
 	Err   wire.ErrorCode
 	Body  wire.Body
 	Close bool // the connection ends after this reply
 }
 
-// ZxidApplied is a placeholder for PresetReply.Zxid. It is replaced by the last applied zxid when the reply is sent.
-const ZxidApplied = ^wire.Zxid(0) - 1
+// UseLastAppliedZxid is a placeholder for PresetReply.Zxid. It is replaced by the last applied zxid when the reply is sent.
+const UseLastAppliedZxid = ^wire.Zxid(0) - 1
 
 // Messages to a connection.
 type (
@@ -157,7 +157,7 @@ type ConnectVerdict int
 // The outcomes of a connect request's validation.
 const (
 	Accepted             ConnectVerdict = iota // the client may attach
-	NoSession                                  // the session does not exist
+	SessionNotFound                            // the session does not exist
 	ClientAhead                                // the client has seen a later zxid than this server has applied
 	ClientAheadNoSession                       // the client is ahead, and its session does not exist
 	WrongPassword                              // the password does not match the session's

@@ -27,8 +27,8 @@ const maxNamespaces = 1000
 // znode name.
 const otherNamespaces = "."
 
-// volumes holds statistics by namespace. A namespace is a child of the root with its subtree.
-type volumes struct {
+// namespaceStats holds statistics by namespace. A namespace is a child of the root with its subtree.
+type namespaceStats struct {
 	all  map[string]*namespace
 	last *namespace // cache: the namespace of the previous operation, which the next one often shares
 }
@@ -39,7 +39,7 @@ type namespace struct {
 }
 
 // add counts an operation on a path, unless that is the root, which is in no namespace.
-func (v *volumes) add(path string, bytes int) {
+func (v *namespaceStats) add(path string, bytes int) {
 	if len(path) < 2 {
 		return
 	}
@@ -53,7 +53,7 @@ func (v *volumes) add(path string, bytes int) {
 	v.last.add(len(path) + bytes)
 }
 
-func (v *volumes) find(name string) *namespace {
+func (v *namespaceStats) find(name string) *namespace {
 	if found := v.all[name]; found != nil {
 		return found
 	}
@@ -70,15 +70,15 @@ func (v *volumes) find(name string) *namespace {
 	return v.all[name]
 }
 
-// tally counts reads, writes and watch events since the Responder was created.
-type tally struct {
-	reads, writes volumes
+// opCounters counts reads, writes and watch events since the Responder was created.
+type opCounters struct {
+	reads, writes namespaceStats
 	fired         map[wire.EventType]*SizeStats
 	watchBytes    int64
 }
 
 // event updates the write and watch statistics for one znode change that has fired the given number of watches.
-func (t *tally) event(e *znode.Event, watches int) {
+func (t *opCounters) event(e *znode.Event, watches int) {
 	if e.Type == wire.EventNodeCreated || e.Type == wire.EventNodeDataChanged {
 		t.writes.add(e.Path, e.Bytes)
 	}
@@ -94,8 +94,8 @@ func (t *tally) event(e *znode.Event, watches int) {
 	t.fired[e.Type].add(watches)
 }
 
-// copied returns a copy of the per-namespace statistics that is safe to pass to other goroutines.
-func (v *volumes) copied() map[string]SizeStats {
+// snapshot returns a copy of the per-namespace statistics that is safe to pass to other goroutines.
+func (v *namespaceStats) snapshot() map[string]SizeStats {
 	all := make(map[string]SizeStats, len(v.all))
 	for name, one := range v.all {
 		all[name] = one.SizeStats

@@ -33,8 +33,8 @@ func ownCopy(data []byte) []byte {
 
 // adoptFlags updates the view with the leader's configuration flags, which each record carries.
 func (vw *view) adoptFlags(r *schema.Record) {
-	vw.flags = r.Flags &^ schema.ConnectionFlags(r.ClusterVersion)
-	vw.skipACL = vw.configSkipsACL && r.Flags&(schema.FlagSkipACL|schema.FlagRelayed) != 0
+	vw.flags = r.Flags &^ schema.PerConnectionFlags(r.ClusterVersion)
+	vw.skipACL = vw.configSkipsACL && r.Flags&(schema.FlagSkipACL|schema.FlagFromZooKeeper) != 0
 }
 
 func (vw *view) mayRead(acl *[]wire.ACL, auth []wire.ID) bool {
@@ -43,7 +43,7 @@ func (vw *view) mayRead(acl *[]wire.ACL, auth []wire.ID) bool {
 
 // readable looks up a znode, checks that auth has at least one of the permissions in perms, and stores the value in z.
 func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
-	if znode.IsVirtual(path) {
+	if znode.IsKeeperVirtualPath(path) {
 		own := vw.lookup(path)
 		if own == nil {
 			return 0, wire.NoNode
@@ -53,7 +53,7 @@ func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema
 	}
 	children, code = vw.stored(path, perms, auth, z)
 	if code == wire.OK && children > 0 {
-		_, covered := vw.tree.CountShadowed(path)
+		_, covered := vw.tree.CountHiddenByVirtualPaths(path)
 		children -= covered
 	}
 	return children, code
@@ -73,22 +73,22 @@ func (vw *view) stored(path string, perms wire.Perm, auth []wire.ID, z *schema.Z
 
 // data returns a znode's data as clients see it.
 func (vw *view) data(path string, z *schema.Znode) []byte {
-	if vw.lists(path, z) {
+	if vw.showsStaticConfig(path, z) {
 		return []byte(vw.config)
 	}
 	return ownCopy(z.Data)
 }
 
-// lists reports whether the znode is /zookeeper/config and has never been written. Clients then see the membership from
+// showsStaticConfig reports whether the znode is /zookeeper/config and has never been written. Clients then see the membership from
 // this server's configuration file, whose addresses may differ between servers.
-func (vw *view) lists(path string, z *schema.Znode) bool {
+func (vw *view) showsStaticConfig(path string, z *schema.Znode) bool {
 	return vw.config != "" && path == znode.ConfigPath && z.Mzxid == 0
 }
 
 // stat returns the Stat of a node as clients see it.
 func (vw *view) stat(path string, z *schema.Znode, children int) wire.Stat {
 	s := z.Stat(children)
-	if vw.lists(path, z) {
+	if vw.showsStaticConfig(path, z) {
 		s.DataLength, s.Version = int32(len(vw.config)), -1
 		s.Mzxid, s.Mtime = znode.MembershipVersion(vw.config), vw.began
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestResourceUsage_CountsEphemeralsThatAnotherSessionDeletes(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	expect := func(want int) {

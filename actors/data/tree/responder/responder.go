@@ -35,13 +35,13 @@ type Responder struct {
 // reconfiguration writes there; "" stands for the data in the tree.
 func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 	skipACL := flags&schema.FlagSkipACL != 0
-	watches, counts := watch.NewTable(), new(tally)
+	watches, counts := watch.NewTable(), new(opCounters)
 	c := &Responder{tree: t, chunker: &chunker{tree: t}}
 	c.view = &view{tree: t, flags: flags, configSkipsACL: skipACL, skipACL: skipACL, config: config}
 	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.ConnID]*conn), attach: make(map[wire.SessionID]*conn)}
-	c.notifier = &notifier{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, tally: counts}
-	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, tally: counts}
-	c.inspector = &inspector{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, tally: counts}
+	c.notifier = &notifier{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
+	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, opCounters: counts}
+	c.inspector = &inspector{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
 	return c
 }
 
@@ -74,7 +74,7 @@ func (c *Responder) verdict(m *Connect) ConnectVerdict {
 	case m.Session == 0:
 		return Accepted
 	case !known:
-		return NoSession
+		return SessionNotFound
 	case !bytes.Equal(s.Password, m.Password):
 		return WrongPassword
 	}
@@ -101,7 +101,7 @@ func (c *Responder) Attach(m *Attach) {
 	}
 	switch {
 	case ok:
-		c.table.greet(cn, s)
+		c.table.markAttached(cn, s)
 	case !m.IsNew:
 		c.table.end(cn, "session expired while it was being resumed")
 		cn.ended.Expired = true
@@ -148,8 +148,8 @@ func (c *Responder) HandleRequests(m *Requests) {
 // serve answers a read whose earlier writes and syncs have completed. A read of many znodes is queued as a LongRead
 // instead.
 func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
-	if it.Preset == nil {
-		if c.slice > 0 && c.effort(it.Request) > c.slice {
+	if it.Precomputed == nil {
+		if c.chunkSize > 0 && c.estimateVisits(it.Request) > c.chunkSize {
 			cn.listing = true
 			c.long = append(c.long, LongRead{cn, pending{it, auth}})
 			return
@@ -157,20 +157,20 @@ func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
 		c.table.reply(cn, c.reader.read(cn, it, auth))
 		return
 	}
-	zxid := it.Preset.Zxid
-	if zxid == ZxidApplied {
+	zxid := it.Precomputed.Zxid
+	if zxid == UseLastAppliedZxid {
 		zxid = c.tree.AppliedZxid()
 	}
-	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Preset.Err}, Body: it.Preset.Body})
-	if it.Preset.Close {
-		if c.table.end(cn, it.Preset.Err.Error()); cn.local {
-			c.audit.left(cn.session)
+	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Precomputed.Err}, Body: it.Precomputed.Body})
+	if it.Precomputed.Close {
+		if c.table.end(cn, it.Precomputed.Err.Error()); cn.local {
+			c.audit.forgetLocalSession(cn.session)
 		}
 	}
 }
 
-// returned records that a write or sync has been answered, and answers the reads that waited for it.
-func (c *Responder) returned(cn *conn) {
+// onWriteAnswered records that a write or sync has been answered, and answers the reads that waited for it.
+func (c *Responder) onWriteAnswered(cn *conn) {
 	cn.done++
 	c.serveWaiting(cn)
 }
@@ -203,7 +203,7 @@ func (c *Responder) ExpireLocalSession(m *ExpireLocalSession) {
 	if cn := c.table.attach[m.Session]; cn != nil && cn.local {
 		c.table.end(cn, closed(false))
 	}
-	c.audit.left(m.Session)
+	c.audit.forgetLocalSession(m.Session)
 }
 
 // Sessions lists the ensemble's sessions, and this server's connections to them. It is called when a new leadership

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReads_WaitForTheConnectionsOwnWrites(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	// A client sends set, get, set, get, get in one packet. The reads come here before the writes are committed.
@@ -31,7 +31,7 @@ func TestReads_WaitForTheConnectionsOwnWrites(t *testing.T) {
 // TestReads_WaitingOnAWriteAreServedBeforeTheNextWrite: two writes are committed in one batch, but the read
 // between them shows only the first.
 func TestReads_WaitingOnAWriteAreServedBeforeTheNextWrite(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.ask(1, read(2, 1, get("/a")), read(3, 1, &wire.Ping{}), read(5, 2, get("/a")))
 	r.commit(1, 1, create("/a", "one"))
@@ -44,7 +44,7 @@ func TestReads_WaitingOnAWriteAreServedBeforeTheNextWrite(t *testing.T) {
 func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 	for seed := range 300 {
 		rnd := rand.New(rand.NewSource(int64(seed)))
-		r := newRig(t)
+		r := newHarness(t)
 		r.connect(1, 0x10)
 		r.commit(1, 0, create("/a", "0"))
 		r.table.conns[1].done = 0
@@ -99,7 +99,7 @@ func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 }
 
 func TestSync_IsAnsweredOnceTheLeadersZxidIsApplied(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.connect(3, 0x30)
@@ -126,7 +126,7 @@ func TestSync_IsAnsweredOnceTheLeadersZxidIsApplied(t *testing.T) {
 
 // TestDryRun_AnswersANoOpWriteAtOnce: a write whose dry run fails is answered at once.
 func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	try := func(xid wire.Xid, req wire.Request, at wire.Zxid) {
 		r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: req.Op(), Session: 0x10, Cxid: xid, Request: req}}, at})
@@ -154,7 +154,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 // TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow: a write that is refused under the flags of the last
 // transaction still goes to the leader, whose flags may be newer.
 func TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	first := wire.CreateSession{Timeout: 4000}
 	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1, IsNew: true})
 	r.Apply(&schema.Record{Zxid: 1, ClusterVersion: schema.ClusterVersionFirst, Op: first.Op(), Session: 0x10, SessionGeneration: 1, Request: &first})
@@ -175,7 +175,7 @@ func TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow(t *testing.T) {
 // TestDryRun_IgnoresAStaleMemoryFullFlag: a dry run does not refuse a write just because memory was full at the last
 // transaction. Only the leader knows whether it still is.
 func TestDryRun_IgnoresAStaleMemoryFullFlag(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.flags = schema.FlagMemoryFull
 	r.commit(1, 1, create("/a", ""))
@@ -188,7 +188,7 @@ func TestDryRun_IgnoresAStaleMemoryFullFlag(t *testing.T) {
 // TestLeaderLoss_DropsUnansweredSyncs: syncs that the lost leader has not answered are forgotten, since the
 // session sends them again.
 func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.commit(1, 7, create("/a", "x"))
@@ -216,11 +216,11 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 }
 
 func TestPresetReply_KeepsItsPlaceAmongTheConnectionsReplies(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
-	r.ask(1, QueuedRequest{Xid: 2, PrecedingWrites: 1, Preset: &PresetReply{Zxid: ZxidApplied, Err: wire.MarshallingError}},
-		QueuedRequest{Xid: 3, PrecedingWrites: 1, Preset: &PresetReply{}},
-		QueuedRequest{Xid: 4, PrecedingWrites: 1, Preset: &PresetReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented, Close: true}},
+	r.ask(1, QueuedRequest{Xid: 2, PrecedingWrites: 1, Precomputed: &PrecomputedReply{Zxid: UseLastAppliedZxid, Err: wire.MarshallingError}},
+		QueuedRequest{Xid: 3, PrecedingWrites: 1, Precomputed: &PrecomputedReply{}},
+		QueuedRequest{Xid: 4, PrecedingWrites: 1, Precomputed: &PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented, Close: true}},
 		read(5, 1, watched("/a")))
 	r.expect(1)
 	r.commit(1, 1, create("/a", ""))
@@ -229,14 +229,14 @@ func TestPresetReply_KeepsItsPlaceAmongTheConnectionsReplies(t *testing.T) {
 		t.Errorf("%d watches and %d connections are left, want none", n, len(r.table.conns))
 	}
 	r.connect(2, 0x10)
-	r.ask(2, QueuedRequest{Xid: 1, Preset: &PresetReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))
+	r.ask(2, QueuedRequest{Xid: 1, Precomputed: &PrecomputedReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))
 	r.expect(2, "1@0 AuthFailed", "ended: AuthFailed")
 	r.commit(0, 0, set("/a", "x")) // fires no watch, because the connection was closed before its read could set one
 	r.expect(2)
 }
 
 func TestDetach_ForgetsTheConnection(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.commit(1, 1, create("/a", ""))
 	r.ask(1, read(2, 1, watched("/a")), read(3, 2, get("/a")))
@@ -259,7 +259,7 @@ func TestDetach_ForgetsTheConnection(t *testing.T) {
 // TestApply_EvaluationPanicYieldsSystemError: the client of a record that cannot be evaluated gets SystemError, and
 // later records are applied.
 func TestApply_EvaluationPanicYieldsSystemError(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.connect(1, 0x10)
 	r.zxid++
 	out := r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpGetData, Session: 0x10, SessionGeneration: 1, Cxid: 1, Request: get("/")})

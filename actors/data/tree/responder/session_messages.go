@@ -58,9 +58,9 @@ func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) boo
 			c.Detach(m.Conn)
 		}
 	case *RefuseSession:
-		c.table.tell(m.Conn, &SessionGone{})
+		c.table.queueMessage(m.Conn, &SessionGone{})
 	case *Redirect:
-		c.table.tell(m.Conn, m)
+		c.table.queueMessage(m.Conn, m)
 	case *SessionMoved:
 		c.SessionMoved(m)
 	case *ExpireLocalSession:
@@ -68,6 +68,6 @@ func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) boo
 	case *AwaitZxid:
 		c.AnswerWhenApplied(m)
 	case *CountAnswered:
-		c.table.tell(m.Conn, &AnsweredCount{c.CountAnswered(m.Conn)})
+		c.table.queueMessage(m.Conn, &AnsweredCount{c.CountAnswered(m.Conn)})
 	}
 }

@@ -17,9 +17,9 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 	d.Watchers, d.WatchedPaths, d.Watches = ins.watches.Counts()
 	d.AllWatches = ins.watches.TotalWatches()
 	root, _ := ins.tree.Lookup("/")
-	d.Reads, d.Writes = ins.tally.reads.copied(), ins.tally.writes.copied()
-	d.WatchBytes, d.FiredWatches = ins.tally.watchBytes, make(map[wire.EventType]SizeStats)
-	for event, v := range ins.tally.fired {
+	d.Reads, d.Writes = ins.opCounters.reads.snapshot(), ins.opCounters.writes.snapshot()
+	d.WatchBytes, d.FiredWatches = ins.opCounters.watchBytes, make(map[wire.EventType]SizeStats)
+	for event, v := range ins.opCounters.fired {
 		d.FiredWatches[event] = *v
 	}
 	d.RootACL, d.SkipACL, d.Quotas, d.HasPrivateZnodes = *root.ACL, ins.view.skipACL, ins.tree.Quotas(), ins.tree.HasPrivateNodes()
@@ -40,21 +40,21 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 	})
 	d.WatchesBySession = make(map[wire.SessionID][]string)
 	d.WatchesByPath = make(map[string][]wire.SessionID)
-	ins.watches.Each(func(w watch.ConnID, path string) {
+	ins.watches.EachDataWatch(func(w watch.ConnID, path string) {
 		if cn := ins.table.conns[w]; cn != nil {
 			d.WatchesBySession[cn.session] = append(d.WatchesBySession[cn.session], path)
 			d.WatchesByPath[path] = append(d.WatchesByPath[path], cn.session)
 		}
 	})
 	if d.HasPrivateZnodes {
-		d.RestrictiveACLs = ins.hiding(d)
+		d.RestrictiveACLs = ins.restrictingACLs(d)
 	}
 	return d
 }
 
-// hiding collects the ACLs that restrict who may see the watched and ephemeral paths in d. For each path, these are the
+// restrictingACLs collects the ACLs that restrict who may see the watched and ephemeral paths in d. For each path, these are the
 // ACLs on it and its ancestors that are not world-readable.
-func (ins *inspector) hiding(d *TreeStats) map[string][][]wire.ACL {
+func (ins *inspector) restrictingACLs(d *TreeStats) map[string][][]wire.ACL {
 	all := make(map[string][][]wire.ACL)
 	note := func(path string) {
 		if acls := ins.tree.RestrictingACLs(path); len(acls) > 0 {

@@ -5,14 +5,14 @@ import (
 	"troupe/wire/schema"
 )
 
-func (rd *reader) getKind(q *wire.GetKind, auth []wire.ID) (wire.Body, wire.ErrorCode) {
+func (rd *reader) getKind(q *wire.GetNodeKind, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
 		return nil, code
 	}
-	reply := &wire.KindReply{Kind: z.Kind}
+	reply := &wire.NodeKindReply{Kind: z.Kind}
 	if z.Kind == wire.TTL {
-		reply.TTL = z.Owner
+		reply.TTL = z.OwnerOrTTL
 	}
 	return reply, wire.OK
 }

@@ -3,8 +3,8 @@ package slab
 import "strings"
 
 const (
-	longList = 1000 // directories with at least this many children have their list cached
-	maxKept  = 16   // maximum number of cached lists
+	longList       = 1000 // directories with at least this many children have their list cached
+	maxCachedLists = 16   // maximum number of cached lists
 	// A cached list is dropped once more than 1/maxRemovedFraction of its names have been removed.
 	maxRemovedFraction = 4
 )
@@ -13,8 +13,8 @@ const (
 // million names does not rebuild it. Invariant: a list that has been returned never changes; new names are appended
 // beyond its end, and removals make a copy.
 type listings struct {
-	kept map[uint32]*listing // cached lists, by directory id
-	long int                 // minimum length of a cached list: longList, or less in tests
+	cached map[uint32]*listing // cached lists, by directory id
+	long   int                 // minimum length of a cached list: longList, or less in tests
 }
 
 type listing struct {
@@ -36,10 +36,10 @@ func (s *Store) ChildNames(n NodeID) (names []string, bytes int) {
 	if dir == 0 {
 		return []string{}, 0
 	}
-	made := s.names.kept[dir]
+	made := s.names.cached[dir]
 	if made == nil {
 		if made = s.list(n); len(made.names) >= s.names.long {
-			s.names.keep(dir, made)
+			s.names.cache(dir, made)
 		}
 	}
 	if len(made.gone) > 0 {
@@ -89,35 +89,35 @@ func (l *listing) dropRemoved() {
 	l.names, l.hashes, l.gone = append(names, l.names[from:]...), append(hashes, l.hashes[from:]...), nil
 }
 
-// keep caches a directory's child list. If the cache is full, it evicts an arbitrary other list.
-func (l *listings) keep(dir uint32, made *listing) {
-	if l.kept == nil {
-		l.kept = make(map[uint32]*listing, maxKept)
+// cache caches a directory's child list. If the cache is full, it evicts an arbitrary other list.
+func (l *listings) cache(dir uint32, made *listing) {
+	if l.cached == nil {
+		l.cached = make(map[uint32]*listing, maxCachedLists)
 	}
-	for other := range l.kept {
-		if len(l.kept) < maxKept {
+	for other := range l.cached {
+		if len(l.cached) < maxCachedLists {
 			break
 		}
-		delete(l.kept, other)
+		delete(l.cached, other)
 	}
-	l.kept[dir] = made
+	l.cached[dir] = made
 }
 
 // added appends the name of a new child to the directory's cached list, if there is one.
 func (l *listings) added(dir, hash uint32, name string) {
-	if kept := l.kept[dir]; kept != nil {
+	if kept := l.cached[dir]; kept != nil {
 		kept.names, kept.hashes, kept.bytes = append(kept.names, name), append(kept.hashes, hash), kept.bytes+len(name)
 	}
 }
 
 // removed records the removal of a child in the directory's cached list. After too many removals it evicts the list.
 func (l *listings) removed(dir, hash uint32, name []byte) {
-	kept := l.kept[dir]
+	kept := l.cached[dir]
 	if kept == nil {
 		return
 	}
 	kept.gone, kept.bytes = append(kept.gone, gone{hash, string(name)}), kept.bytes-len(name)
 	if len(kept.gone) > len(kept.names)/maxRemovedFraction {
-		delete(l.kept, dir)
+		delete(l.cached, dir)
 	}
 }

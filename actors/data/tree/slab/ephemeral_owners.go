@@ -17,8 +17,8 @@ type Owner struct {
 // SessionOwner returns the owner of a session's ephemerals. The session need not exist.
 func SessionOwner(id wire.SessionID) Owner { return Owner{session: id} }
 
-// ExpiringOwner is the owner of all containers and TTL nodes.
-var ExpiringOwner = Owner{reapable: true}
+// ContainerAndTTLOwner is the owner of all containers and TTL nodes.
+var ContainerAndTTLOwner = Owner{reapable: true}
 
 // owned is the linked list of an owner's nodes. The links are in the nodes' records.
 type owned struct {
@@ -30,7 +30,7 @@ func ownerOf(kind wire.NodeKind, owner int64) Owner {
 	if kind == wire.Ephemeral {
 		return SessionOwner(wire.SessionID(owner))
 	}
-	return ExpiringOwner
+	return ContainerAndTTLOwner
 }
 
 func (r record) owner() Owner {
@@ -38,19 +38,19 @@ func (r record) owner() Owner {
 }
 
 // OwnedCount returns the number of an owner's nodes.
-func (s *Store) OwnedCount(by Owner) int { return int(s.owners[by].count) }
+func (s *Store) OwnedCount(owner Owner) int { return int(s.owners[owner].count) }
 
 // OwnedNodes iterates over an owner's nodes, in no order. The store must not change meanwhile.
-func (s *Store) OwnedNodes(by Owner) iter.Seq[NodeID] {
+func (s *Store) OwnedNodes(owner Owner) iter.Seq[NodeID] {
 	return func(yield func(NodeID) bool) {
-		for n := s.owners[by].first; n != 0 && yield(n); {
+		for n := s.owners[owner].first; n != 0 && yield(n); {
 			_, n = s.record(s.entry(n)).links()
 		}
 	}
 }
 
-// Owners iterates over all sessions that have ephemerals.
-func (s *Store) Owners() iter.Seq[wire.SessionID] {
+// EphemeralOwners iterates over all sessions that have ephemerals.
+func (s *Store) EphemeralOwners() iter.Seq[wire.SessionID] {
 	return func(yield func(wire.SessionID) bool) {
 		for o := range s.owners {
 			if !o.reapable && !yield(o.session) {
@@ -61,7 +61,7 @@ func (s *Store) Owners() iter.Seq[wire.SessionID] {
 }
 
 func (s *Store) own(n NodeID, z *schema.Znode) {
-	by := ownerOf(z.Kind, z.Owner)
+	by := ownerOf(z.Kind, z.OwnerOrTTL)
 	list := s.owners[by]
 	if list.first != 0 {
 		s.record(s.entry(list.first)).setBefore(n)

@@ -31,7 +31,7 @@ type model struct {
 func newModel(rnd *rand.Rand) *model {
 	root := schema.Znode{ACL: &wire.OpenACL}
 	m := &model{Store: New(&root, 7), rnd: rnd, nodes: map[string]*schema.Znode{"/": &root}, marks: map[string]uint8{}, kids: map[string]int{}}
-	m.acls.most, m.pages.idle, m.names.long = 3, 10<<10, 5
+	m.acls.maxACLs, m.pages.idle, m.names.long = 3, 10<<10, 5
 	return m
 }
 
@@ -42,7 +42,7 @@ func (m *model) data() []byte {
 	case 1:
 		return []byte{}
 	case 2:
-		return bytes.Repeat([]byte{byte(m.rnd.Uint32())}, m.rnd.IntN(3*ownPage))
+		return bytes.Repeat([]byte{byte(m.rnd.Uint32())}, m.rnd.IntN(3*dedicatedPageBytes))
 	}
 	return bytes.Repeat([]byte{byte(m.rnd.Uint32())}, m.rnd.IntN(300))
 }
@@ -55,9 +55,9 @@ func (m *model) acl() *[]wire.ACL {
 	return &list
 }
 
-// stamp randomizes the zxids, times and versions of z. It often leaves them as in a newly created znode, which is
+// randomizeStat randomizes the zxids, times and versions of z. It often leaves them as in a newly created znode, which is
 // stored in a shorter layout, so that both layouts are tested.
-func (m *model) stamp(z *schema.Znode) {
+func (m *model) randomizeStat(z *schema.Znode) {
 	zxid := wire.Zxid(m.rnd.Uint64())
 	if z.Czxid == 0 {
 		z.Czxid, z.Mzxid, z.Pzxid, z.Ctime, z.Mtime = zxid, zxid, zxid, int64(zxid)-5, int64(zxid)-5
@@ -73,13 +73,13 @@ func (m *model) stamp(z *schema.Znode) {
 	}
 }
 
-// some returns the path of a random node.
-func (m *model) some() string { return m.Path(NodeID(1 + m.rnd.IntN(m.Len()))) }
+// randomPath returns the path of a random node.
+func (m *model) randomPath() string { return m.Path(NodeID(1 + m.rnd.IntN(m.Len()))) }
 
 func join(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
 
 func (m *model) create() {
-	parent, name := m.some(), fmt.Sprint(m.rnd.IntN(60))
+	parent, name := m.randomPath(), fmt.Sprint(m.rnd.IntN(60))
 	if m.rnd.IntN(20) == 0 {
 		name = strings.Repeat("long", 40) + name
 	}
@@ -89,11 +89,11 @@ func (m *model) create() {
 	}
 	z := &schema.Znode{Data: m.data(), ACL: m.acl(), Kind: wire.NodeKind(max(0, m.rnd.IntN(9)-5))}
 	if z.Kind != wire.Persistent {
-		z.Owner = int64(m.rnd.IntN(3))
+		z.OwnerOrTTL = int64(m.rnd.IntN(3))
 	}
-	m.stamp(z)
+	m.randomizeStat(z)
 	n := m.Insert(m.find(parent), name, z, uint64(z.Czxid))
-	m.SetMark(n, uint8(z.Ctime))
+	m.SetDirtyMark(n, uint8(z.Ctime))
 	m.nodes[path], m.marks[path] = z, uint8(z.Ctime)
 	m.kids[parent]++
 }
@@ -109,7 +109,7 @@ func (m *model) find(path string) NodeID {
 }
 
 func (m *model) replace() {
-	path := m.some()
+	path := m.randomPath()
 	n := m.find(path)
 	next := m.Value(n)
 	if m.held = append(m.held, [2][]byte{next.Data, bytes.Clone(next.Data)}); m.rnd.IntN(3) > 0 {
@@ -118,7 +118,7 @@ func (m *model) replace() {
 	if m.rnd.IntN(5) == 0 {
 		next.ACL = m.acl()
 	}
-	m.stamp(&next)
+	m.randomizeStat(&next)
 	m.Replace(n, &next, uint64(next.Czxid))
 	own := next
 	own.Data = bytes.Clone(next.Data)
@@ -126,7 +126,7 @@ func (m *model) replace() {
 }
 
 func (m *model) remove() {
-	path := m.some()
+	path := m.randomPath()
 	if path == "/" || m.kids[path] > 0 {
 		return
 	}
@@ -147,7 +147,7 @@ func (m *model) step() {
 	case 6:
 		m.remove()
 	case 7:
-		names, _ := m.ChildNames(m.find(m.some()))
+		names, _ := m.ChildNames(m.find(m.randomPath()))
 		m.lists = append(m.lists, [2][]string{names, slices.Clone(names)})
 	}
 }
@@ -168,8 +168,8 @@ func (m *model) compare(t testing.TB) {
 		if !m.HasPath(n, path) || m.HasPath(n+1, path) || m.HasPath(n, path+"/x") || m.HasPath(n, "x"+path) {
 			t.Fatalf("HasPath confuses %s with another path or node", path)
 		}
-		if m.Path(n) != path || m.Mark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
-			t.Fatalf("%s: got path %s, mark %d and %d children, want mark %d and %d children", path, m.Path(n), m.Mark(n), m.NumChildren(n), m.marks[path], m.kids[path])
+		if m.Path(n) != path || m.DirtyMark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
+			t.Fatalf("%s: got path %s, mark %d and %d children, want mark %d and %d children", path, m.Path(n), m.DirtyMark(n), m.NumChildren(n), m.marks[path], m.kids[path])
 		}
 		if slash := strings.LastIndexByte(path, '/'); path != "/" {
 			parent := path[:max(1, slash)]
@@ -213,7 +213,7 @@ func TestStore_MatchesAMapModel(t *testing.T) {
 			}
 		}
 		m.compare(t)
-		if m.pages.size > pageSize+ownPage+2*m.pages.idle || len(m.nodes) != 1 {
+		if m.pages.size > pageSize+dedicatedPageBytes+2*m.pages.idle || len(m.nodes) != 1 {
 			t.Errorf("seed %d: the pages have %d bytes after deleting all nodes, want about one page for the root", seed, m.pages.size)
 		}
 	}

@@ -4,13 +4,13 @@ const (
 	// pageSize is the size of a page that several records share. Smaller pages would mean more work for the garbage
 	// collector. Larger pages would cost more memory when a slow client's unread reply pins a whole page.
 	pageSize = 32 << 10
-	// ownPage is the record size at or above which a record gets a dedicated page.
-	ownPage = pageSize / 16
-	// Pages may hold idleWaste bytes plus 1/wasteShare of their size in garbage. Above that, the pages with the most
+	// dedicatedPageBytes is the record size at or above which a record gets a dedicated page.
+	dedicatedPageBytes = pageSize / 16
+	// Pages may hold minGarbage bytes plus 1/garbageFraction of their size in garbage. Above that, the pages with the most
 	// garbage are compacted.
-	idleWaste, wasteShare = 4 << 20, 8
-	// compared is the number of candidate pages that one compaction examines to find the one with the most garbage.
-	compared = 64
+	minGarbage, garbageFraction = 4 << 20, 8
+	// compactCandidates is the number of candidate pages that one compaction examines to find the one with the most garbage.
+	compactCandidates = 64
 )
 
 // place is the location of a record: its page, and its offset in that page.
@@ -35,17 +35,17 @@ type pages struct {
 	next  uint32   // index at which the last search for a page to compact ended
 	size  int64    // bytes of all pages
 	live  int64    // bytes of all records in use
-	idle  int64    // bytes of garbage that never trigger compaction: idleWaste, or less in tests
+	idle  int64    // bytes of garbage that never trigger compaction: minGarbage, or less in tests
 }
 
 // reserve allocates zeroed memory for a record.
 func (p *pages) reserve(size int) (at uint32, offset uint16, b []byte) {
-	if size >= ownPage {
+	if size >= dedicatedPageBytes {
 		at = p.place(make([]byte, size))
 	} else {
 		at = p.open
 		if open := p.all[at].b; len(open)+size > cap(open) {
-			at = p.place(make([]byte, 0, min(pageSize, max(ownPage, p.size))))
+			at = p.place(make([]byte, 0, min(pageSize, max(dedicatedPageBytes, p.size))))
 			was := p.open
 			p.open = at
 			p.dropEmpty(was)
@@ -86,16 +86,16 @@ func (p *pages) dropEmpty(at uint32) {
 	}
 }
 
-// wasteful reports whether there is enough garbage to compact a page.
-func (p *pages) wasteful() bool {
-	return p.size-p.live > p.idle+p.size/wasteShare
+// needsCompaction reports whether there is enough garbage to compact a page.
+func (p *pages) needsCompaction() bool {
+	return p.size-p.live > p.idle+p.size/garbageFraction
 }
 
 // emptiest picks the page to compact: the one with the most garbage among the next candidates, which it visits
 // round-robin. If none has garbage, it returns the page that is being filled.
 func (p *pages) emptiest() (at uint32) {
 	most := uint32(0)
-	for range min(compared, len(p.all)) {
+	for range min(compactCandidates, len(p.all)) {
 		if p.next++; p.next >= uint32(len(p.all)) {
 			p.next = 0
 		}
@@ -112,7 +112,7 @@ func (p *pages) emptiest() (at uint32) {
 // compact moves the live records out of one page if there is too much garbage, so that the page can be freed. placeOf
 // returns the current location of the record with a given id, or nil.
 func (p *pages) compact(placeOf func(n uint32) *place) {
-	if !p.wasteful() {
+	if !p.needsCompaction() {
 		return
 	}
 	from := p.emptiest()

@@ -52,7 +52,7 @@ type Store struct {
 // New returns a tree that contains only a root.
 func New(root *schema.Znode, digest uint64) *Store {
 	s := &Store{owners: make(map[Owner]owned), seed: maphash.MakeSeed()}
-	s.acls.byKey, s.acls.most, s.pages.idle, s.names.long = make(map[string]uint16), maxLists, idleWaste, longList
+	s.acls.byKey, s.acls.maxACLs, s.pages.idle, s.names.long = make(map[string]uint16), maxLists, minGarbage, longList
 	s.nodes.Add(entry{})
 	s.dirs.Add(directory{})
 	s.index.heads.Add(0)
@@ -73,8 +73,8 @@ func (s *Store) record(e *entry) record {
 func (s *Store) Len() int { return int(s.nodes.n) - 1 }
 
 // Child returns the child with the given name, or 0 if there is none.
-func (s *Store) Child(of NodeID, name string) NodeID {
-	dir := s.entry(of).dir
+func (s *Store) Child(parent NodeID, name string) NodeID {
+	dir := s.entry(parent).dir
 	if dir == 0 {
 		return 0
 	}
@@ -119,10 +119,10 @@ func (s *Store) ACL(n NodeID) *[]wire.ACL { return s.acls.of(s.record(s.entry(n)
 // Digest returns the hash of a znode that was passed to Insert or Replace.
 func (s *Store) Digest(n NodeID) uint64 { return s.record(s.entry(n)).digest() }
 
-// Mark returns the tag that SetMark has stored for the node, or 0 for a new node. Package znode uses it as a dirty flag
+// DirtyMark returns the tag that SetDirtyMark has stored for the node, or 0 for a new node. Package znode uses it as a dirty flag
 // for checkpoints.
-func (s *Store) Mark(n NodeID) uint8       { return s.entry(n).mark }
-func (s *Store) SetMark(n NodeID, m uint8) { s.entry(n).mark = m }
+func (s *Store) DirtyMark(n NodeID) uint8       { return s.entry(n).mark }
+func (s *Store) SetDirtyMark(n NodeID, m uint8) { s.entry(n).mark = m }
 
 // NumChildren returns the number of a node's children.
 func (s *Store) NumChildren(n NodeID) int {
@@ -190,16 +190,16 @@ func (s *Store) HasPath(n NodeID, path string) bool {
 func (s *Store) parent(n NodeID) NodeID { return s.dirs.At(s.entry(n).parent).node }
 
 // Insert adds a child to a parent node, which must not have a child of that name yet.
-func (s *Store) Insert(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
-	n := s.InsertUnindexed(below, name, z, digest)
-	s.enter(n)
+func (s *Store) Insert(parent NodeID, name string, z *schema.Znode, digest uint64) NodeID {
+	n := s.InsertUnindexed(parent, name, z, digest)
+	s.indexAdd(n)
 	return n
 }
 
 // InsertUnindexed is like Insert, but skips the hash index, which is much faster for bulk loading. Call RebuildIndex
 // afterwards; until then Child does not find the nodes, and none may be removed.
-func (s *Store) InsertUnindexed(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
-	dir := s.directoryOf(below)
+func (s *Store) InsertUnindexed(parent NodeID, name string, z *schema.Znode, digest uint64) NodeID {
+	dir := s.directoryOf(parent)
 	n := NodeID(s.nodes.Add(entry{parent: dir, hash: s.hash(dir, name)}))
 	s.write(n, []byte(name), z, digest)
 	s.attach(n, s.dirs.At(dir))
@@ -256,25 +256,25 @@ func (s *Store) directoryOf(n NodeID) (dir uint32) {
 func (s *Store) Replace(n NodeID, z *schema.Znode, digest uint64) {
 	e := s.entry(n)
 	r := s.record(e)
-	place, packed := s.acls.share(z.ACL, r.acl())
-	shape := shapeOf(z, packed)
+	place, packed := s.acls.intern(z.ACL, r.acl())
+	layout := shapeOf(z, packed)
 	if r.flags()&ownACL == 0 {
 		s.acls.drop(r.acl())
 	}
-	if packed == nil && shape.flags == r.flags() && same(z.Data, r.data()) {
+	if packed == nil && layout.flags == r.flags() && same(z.Data, r.data()) {
 		order.PutUint16(r[atACL:], place)
 		r.setValue(z)
 		r.setDigest(digest)
-		s.keepChildren(n, z)
+		s.storeChildStat(n, z)
 		return
 	}
 	name, _ := r.name()
 	page, links := e.page, [2]NodeID{}
-	if r.flags()&rare != 0 {
+	if r.flags()&hasRareFields != 0 {
 		links[0], links[1] = r.links()
 	}
-	s.store(n, name, z, digest, place, shape)
-	if shape.flags&rare != 0 {
+	s.store(n, name, z, digest, place, layout)
+	if layout.flags&hasRareFields != 0 {
 		r := s.record(e)
 		r.setBefore(links[0])
 		r.setBehind(links[1])
@@ -290,11 +290,11 @@ func same(a, b []byte) bool {
 
 // write stores the value of a new node.
 func (s *Store) write(n NodeID, name []byte, z *schema.Znode, digest uint64) {
-	place, packed := s.acls.share(z.ACL, 0)
+	place, packed := s.acls.intern(z.ACL, 0)
 	s.store(n, name, z, digest, place, shapeOf(z, packed))
 }
 
-func (s *Store) store(n NodeID, name []byte, z *schema.Znode, digest uint64, acl uint16, of shape) {
+func (s *Store) store(n NodeID, name []byte, z *schema.Znode, digest uint64, acl uint16, of layout) {
 	page, offset, b := s.pages.reserve(of.size(len(name), len(z.Data)))
 	r := record(b)
 	r.fill(of, acl, name, z)
@@ -302,11 +302,11 @@ func (s *Store) store(n NodeID, name []byte, z *schema.Znode, digest uint64, acl
 	r.setDigest(digest)
 	e := s.entry(n)
 	e.page, e.offset = page, offset
-	s.keepChildren(n, z)
+	s.storeChildStat(n, z)
 }
 
-// keepChildren stores z.ChildrenCreated and z.Pzxid, which are kept in the node's directory rather than in its record.
-func (s *Store) keepChildren(n NodeID, z *schema.Znode) {
+// storeChildStat stores z.ChildrenCreated and z.Pzxid, which are kept in the node's directory rather than in its record.
+func (s *Store) storeChildStat(n NodeID, z *schema.Znode) {
 	if dir := s.entry(n).dir; dir != 0 || z.ChildrenCreated != 0 || z.Pzxid != z.Czxid {
 		d := s.dirs.At(s.directoryOf(n))
 		d.creates, d.pzxid = z.ChildrenCreated, z.Pzxid
@@ -329,7 +329,7 @@ func (s *Store) Remove(n NodeID) {
 		*s.dirs.At(e.dir) = directory{first: NodeID(s.unused)}
 		s.unused = e.dir
 	}
-	s.leave(n)
+	s.indexRemove(n)
 	s.pages.release(e.page, len(r))
 	if last := NodeID(s.nodes.n - 1); last != n {
 		s.move(last, n)

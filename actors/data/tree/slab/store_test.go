@@ -50,13 +50,13 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 		names = names[1:]
 		list()
 	}
-	for i := range 2 * maxKept {
+	for i := range 2 * maxCachedLists {
 		parent := s.Insert(Root, fmt.Sprint("p", i), plain(), 0)
 		for k := range longList {
 			s.Insert(parent, fmt.Sprint(k), plain(), 0)
 		}
-		if got, _ := s.ChildNames(parent); len(got) != longList || len(s.names.kept) > maxKept {
-			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.names.kept), longList, maxKept)
+		if got, _ := s.ChildNames(parent); len(got) != longList || len(s.names.cached) > maxCachedLists {
+			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.names.cached), longList, maxCachedLists)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func TestStore_FreesMemory(t *testing.T) {
 			s.Remove(s.Child(Root, fmt.Sprint(i)))
 		}
 	}
-	if most := s.pages.live*2 + idleWaste; s.pages.size > most {
+	if most := s.pages.live*2 + minGarbage; s.pages.size > most {
 		t.Errorf("the pages have %d bytes for %d bytes of live records, want at most %d", s.pages.size, s.pages.live, most)
 	}
 	for _, pages := range []int{len(s.nodes.pages), len(s.index.heads.pages)} {

@@ -9,11 +9,11 @@ type StringTable struct {
 	unused uint32          // head of the free list of ids
 	// heads holds the id of the first string in each hash bucket. The table uses linear hashing, so it grows one bucket
 	// at a time (four bytes per string), without a rehashing pause.
-	heads  PagedList[uint32]
-	pages  pages
-	seed   maphash.Seed
-	count  int
-	narrow uint32 // mask of hash bits to ignore, with which tests force collisions
+	heads           PagedList[uint32]
+	pages           pages
+	seed            maphash.Seed
+	count           int
+	ignoredHashBits uint32 // mask of hash bits to ignore, with which tests force collisions
 }
 
 type text struct {
@@ -25,7 +25,7 @@ type text struct {
 
 const (
 	textHeader = 8         // length of a record's header
-	nowhere    = 1<<32 - 1 // the page index that marks a free id
+	freePage   = 1<<32 - 1 // the page index that marks a free id
 )
 
 // Len returns the number of strings.
@@ -44,12 +44,14 @@ func (t *StringTable) Find(s string) uint32 {
 	return n
 }
 
-func (t *StringTable) hash(s string) uint32 { return uint32(maphash.String(t.seed, s)) &^ t.narrow }
+func (t *StringTable) hash(s string) uint32 {
+	return uint32(maphash.String(t.seed, s)) &^ t.ignoredHashBits
+}
 
 func (t *StringTable) head(hash uint32) *uint32 { return t.heads.At(chainOf(hash, t.heads.n)) }
 
-// chain reinserts string n and the rest of its hash chain, each into the bucket of its hash.
-func (t *StringTable) chain(n uint32) {
+// rehashChain reinserts string n and the rest of its hash chain, each into the bucket of its hash.
+func (t *StringTable) rehashChain(n uint32) {
 	for n != 0 {
 		e := t.all.At(n)
 		next, head := e.next, t.head(e.hash)
@@ -65,7 +67,7 @@ func (t *StringTable) split() {
 	moved := *from
 	*from = 0
 	t.heads.Add(0)
-	t.chain(moved)
+	t.rehashChain(moved)
 }
 
 func (t *StringTable) bytes(n uint32) []byte {
@@ -77,9 +79,9 @@ func (t *StringTable) bytes(n uint32) []byte {
 // Text returns the string with id n.
 func (t *StringTable) Text(n uint32) string { return string(t.bytes(n)) }
 
-// Value returns a pointer to a caller-defined value that is stored with string n, and is initially 0. The pointer is
+// UserValue returns a pointer to a caller-defined value that is stored with string n, and is initially 0. The pointer is
 // valid until the next Add.
-func (t *StringTable) Value(n uint32) *uint32 { return &t.all.At(n).value }
+func (t *StringTable) UserValue(n uint32) *uint32 { return &t.all.At(n).value }
 
 // Add inserts a string, which must not be in the table yet, and returns its id.
 func (t *StringTable) Add(s string) (n uint32) {
@@ -87,7 +89,7 @@ func (t *StringTable) Add(s string) (n uint32) {
 		t.seed = maphash.MakeSeed()
 		t.heads.Add(0)
 		t.all.Add(text{})
-		t.pages.all, t.pages.idle = append(t.pages.all, page{}), idleWaste
+		t.pages.all, t.pages.idle = append(t.pages.all, page{}), minGarbage
 	}
 	if n = t.unused; n != 0 {
 		t.unused = t.all.At(n).next
@@ -100,7 +102,7 @@ func (t *StringTable) Add(s string) (n uint32) {
 	order.PutUint32(r[atSize:], uint32(textHeader+len(s)))
 	copy(r[textHeader:], s)
 	*t.all.At(n) = text{place: place{page: page, offset: offset}, hash: t.hash(s)}
-	t.chain(n)
+	t.rehashChain(n)
 	t.count++
 	return n
 }
@@ -108,7 +110,7 @@ func (t *StringTable) Add(s string) (n uint32) {
 // Remove deletes the string with id n. The id may be reused.
 func (t *StringTable) Remove(n uint32) {
 	if t.count == 1 { // removing the last string frees all of the table's memory
-		*t = StringTable{narrow: t.narrow}
+		*t = StringTable{ignoredHashBits: t.ignoredHashBits}
 		return
 	}
 	e := t.all.At(n)
@@ -119,7 +121,7 @@ func (t *StringTable) Remove(n uint32) {
 	*link = e.next
 	size := textHeader + len(t.bytes(n))
 	page := e.page
-	*e = text{place: place{page: nowhere}, next: t.unused}
+	*e = text{place: place{page: freePage}, next: t.unused}
 	t.unused = n
 	t.count--
 	t.pages.release(page, size)

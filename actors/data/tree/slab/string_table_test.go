@@ -10,7 +10,7 @@ import (
 // strings have the same hash.
 func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 	for _, narrow := range []uint32{0, ^uint32(3)} {
-		rnd, texts, want := rand.New(rand.NewPCG(2, uint64(narrow))), StringTable{narrow: narrow}, map[string]uint32{}
+		rnd, texts, want := rand.New(rand.NewPCG(2, uint64(narrow))), StringTable{ignoredHashBits: narrow}, map[string]uint32{}
 		for step := range 20_000 {
 			s := strings.Repeat(string(rune('a'+rnd.IntN(26))), rnd.IntN(40)*rnd.IntN(20))
 			n := texts.Find(s)
@@ -19,12 +19,12 @@ func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 			}
 			if n == 0 {
 				n = texts.Add(s)
-				*texts.Value(n), want[s] = uint32(len(s)), n
+				*texts.UserValue(n), want[s] = uint32(len(s)), n
 				texts.pages.idle = 4 << 10
 				continue
 			}
-			if texts.Text(n) != s || *texts.Value(n) != uint32(len(s)) {
-				t.Fatalf("step %d: id %d has string %.20q and value %d, want %.20q and %d", step, n, texts.Text(n), *texts.Value(n), s, len(s))
+			if texts.Text(n) != s || *texts.UserValue(n) != uint32(len(s)) {
+				t.Fatalf("step %d: id %d has string %.20q and value %d, want %.20q and %d", step, n, texts.Text(n), *texts.UserValue(n), s, len(s))
 			}
 			if step%2000 < 1200 || rnd.IntN(3) > 0 {
 				texts.Remove(n)

@@ -30,7 +30,7 @@ func TestTable_NeverUnderestimatesTheMemoryOfAWatch(t *testing.T) {
 		}
 		used := heapBytes() - before
 		for c := range ConnID(conns) {
-			_, bytes := table.CountFor(1 + c)
+			_, bytes := table.ConnUsage(1 + c)
 			charged += bytes
 		}
 		if used > charged || used < charged*3/4 {
@@ -46,7 +46,7 @@ func TestTable_FreesTheMemoryOfFiredWatches(t *testing.T) {
 	before, table := heapBytes(), NewTable()
 	for c := range ConnID(conns) {
 		for i := range each {
-			table.Add(1+c, pathOf(i), Data)
+			table.Add(1+c, pathOf(i), DataWatch)
 		}
 		for i := 1; i < each; i++ {
 			table.Fire(wire.EventNodeCreated, pathOf(i), nil)
@@ -62,10 +62,10 @@ func TestTable_ClosedConnectionsWatchesStopAtOnceAndAreFreedInBatches(t *testing
 	table := NewTable()
 	for i := range each {
 		table.Add(1, pathOf(2*i), allKinds[i%len(allKinds)])
-		table.Add(2, pathOf(i), Data)
+		table.Add(2, pathOf(i), DataWatch)
 	}
 	table.RemoveConn(1)
-	table.Add(3, pathOf(0), Data)
+	table.Add(3, pathOf(0), DataWatch)
 	if got := table.Fire(wire.EventNodeDeleted, pathOf(0), nil); !slices.Equal(got, []ConnID{2, 3}) {
 		t.Errorf("the event goes to %v, want [2 3]", got)
 	}
@@ -75,14 +75,14 @@ func TestTable_ClosedConnectionsWatchesStopAtOnceAndAreFreedInBatches(t *testing
 		t.Errorf("Total = %d, and the sample has %d; want %d", table.TotalWatches(), sampled, each-1)
 	}
 	steps := 0
-	for ; table.NeedsReclaim(); steps++ {
+	for ; table.HasDroppedWatches(); steps++ {
 		table.Reclaim()
 	}
 	if watchers, paths, watches := table.Counts(); steps != 3 || watchers != 1 || paths != each-1 || watches != each-1 {
 		t.Errorf("after %d steps: %d watchers, %d paths, %d watches; want 3 steps, 1, %d, %[5]d", steps, watchers, paths, watches, each-1)
 	}
 	table.RemoveConn(3)
-	for table.RemoveConn(2); table.NeedsReclaim(); {
+	for table.RemoveConn(2); table.HasDroppedWatches(); {
 		table.Reclaim()
 	}
 	checkEmpty(t, table)
@@ -93,7 +93,7 @@ func BenchmarkTable_Add(b *testing.B) {
 		b.Run(fmt.Sprint(sharers, " watches per path"), func(b *testing.B) {
 			table, paths := NewTable(), max(b.N/sharers, 1)
 			for i := range b.N {
-				table.Add(ConnID(1+i/300), pathOf(i%paths), Data)
+				table.Add(ConnID(1+i/300), pathOf(i%paths), DataWatch)
 			}
 		})
 	}

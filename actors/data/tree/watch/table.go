@@ -14,10 +14,10 @@ type Kind uint8
 
 // The kinds of watches. getData and exists both set a data watch.
 const (
-	Data Kind = iota
-	Child
-	Persistent
-	Recursive
+	DataWatch Kind = iota
+	ChildWatch
+	PersistentWatch
+	RecursiveWatch
 	kinds
 )
 
@@ -25,8 +25,8 @@ const (
 // NodeChildrenChanged. They correspond to ZooKeeper's data and child watch tables. Within each group, a connection's
 // watches on one path count as a single watch.
 var (
-	nodeKinds  = []Kind{Data, Persistent, Recursive}
-	childKinds = []Kind{Child, Persistent}
+	nodeKinds  = []Kind{DataWatch, PersistentWatch, RecursiveWatch}
+	childKinds = []Kind{ChildWatch, PersistentWatch}
 )
 
 // watchBytes is the maximum memory of one watch, excluding its path. The package comment shows the layout.
@@ -36,13 +36,13 @@ const watchBytes = 72
 //
 // Invariant: a watch is in the index of its kind if and only if it is in its watcher's set of that kind.
 type Table struct {
-	indexes     [kinds]index
-	byConn      map[ConnID]*watcher
-	byNumber    []*watcher // indexed by watcher id, including closed connections; nil for free ids
-	freeNumbers []uint32
-	dropped     []*watcher // watchers of closed connections that wait for Reclaim
-	added       int        // watches added since the last Reclaim; sizes the next batch
-	live        int        // number of watches in all indexes, excluding those of closed connections
+	indexes [kinds]index
+	byConn  map[ConnID]*watcher
+	byID    []*watcher // indexed by watcher id, including closed connections; nil for free ids
+	freeIDs []uint32
+	dropped []*watcher // watchers of closed connections that wait for Reclaim
+	added   int        // watches added since the last Reclaim; sizes the next batch
+	live    int        // number of watches in all indexes, excluding those of closed connections
 
 	nodes, children int // totals of data and child watches over all open connections
 	nodeWatchers    int // number of connections with at least one data or persistent watch
@@ -57,7 +57,7 @@ func (t *Table) Add(c ConnID, path string, k Kind) {
 	w, x := t.watcherOf(c), &t.indexes[k]
 	p := x.paths.Find(path)
 	if p == 0 {
-		if k != Child && !t.watchedByOtherKind(path, k) {
+		if k != ChildWatch && !t.watchedByOtherKind(path, k) {
 			t.nodePaths++
 		}
 		p = x.paths.Add(path)
@@ -66,7 +66,7 @@ func (t *Table) Add(c ConnID, path string, k Kind) {
 	}
 	t.account(w, path, k, 1)
 	w.byKind[k].put(p, x.link(w.number, p))
-	if t.NeedsReclaim() {
+	if t.HasDroppedWatches() {
 		t.added++
 	}
 }
@@ -77,13 +77,13 @@ func (t *Table) watcherOf(c ConnID) *watcher {
 	if w != nil {
 		return w
 	}
-	w = &watcher{conn: c, number: uint32(len(t.byNumber))}
-	if last := len(t.freeNumbers) - 1; last >= 0 {
-		w.number, t.freeNumbers = t.freeNumbers[last], t.freeNumbers[:last]
+	w = &watcher{conn: c, number: uint32(len(t.byID))}
+	if last := len(t.freeIDs) - 1; last >= 0 {
+		w.number, t.freeIDs = t.freeIDs[last], t.freeIDs[:last]
 	} else {
-		t.byNumber = append(t.byNumber, nil)
+		t.byID = append(t.byID, nil)
 	}
-	t.byConn[c], t.byNumber[w.number] = w, w
+	t.byConn[c], t.byID[w.number] = w, w
 	return w
 }
 
@@ -138,7 +138,7 @@ func (t *Table) remove(w *watcher, path string, k Kind, n uint32) {
 // unlink takes a watch out of its index.
 func (t *Table) unlink(k Kind, n uint32) {
 	x := &t.indexes[k]
-	if at := x.watches.At(n); k != Child && at.prev == 0 && at.next == 0 && !t.watchedByOtherKind(x.paths.Text(at.path), k) {
+	if at := x.watches.At(n); k != ChildWatch && at.prev == 0 && at.next == 0 && !t.watchedByOtherKind(x.paths.Text(at.path), k) {
 		t.nodePaths--
 	}
 	x.unlink(n)
@@ -151,14 +151,14 @@ func (t *Table) Fire(e wire.EventType, path string, out []ConnID) []ConnID {
 		return out
 	}
 	start := len(out)
-	out = t.fire(Persistent, path, out)
+	out = t.fire(PersistentWatch, path, out)
 	if e == wire.EventNodeChildrenChanged || e == wire.EventNodeDeleted {
-		out = t.fire(Child, path, out)
+		out = t.fire(ChildWatch, path, out)
 	}
 	if e != wire.EventNodeChildrenChanged {
-		out = t.fire(Recursive, path, t.fire(Data, path, out))
-		for p, _ := wire.SplitPath(path); p != "" && t.indexes[Recursive].count > 0; p, _ = wire.SplitPath(p) {
-			out = t.fire(Recursive, p, out)
+		out = t.fire(RecursiveWatch, path, t.fire(DataWatch, path, out))
+		for p, _ := wire.SplitPath(path); p != "" && t.indexes[RecursiveWatch].count > 0; p, _ = wire.SplitPath(p) {
+			out = t.fire(RecursiveWatch, p, out)
 		}
 	}
 	told := out[start:]
@@ -171,8 +171,8 @@ func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	x := &t.indexes[k]
 	for n := x.first(path); n != 0; {
 		at := *x.watches.At(n)
-		if w := t.byNumber[at.watcher]; !w.dropped {
-			if out = append(out, w.conn); k == Data || k == Child {
+		if w := t.byID[at.watcher]; !w.dropped {
+			if out = append(out, w.conn); k == DataWatch || k == ChildWatch {
 				t.remove(w, path, k, n)
 			}
 		}
@@ -181,19 +181,19 @@ func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	return out
 }
 
-// selected returns the watch kinds that the WatcherType of a checkWatches or removeWatches request matches.
-func selected(wt wire.WatcherType) []Kind {
+// kindsOfType returns the watch kinds that the WatcherType of a checkWatches or removeWatches request matches.
+func kindsOfType(wt wire.WatcherType) []Kind {
 	switch wt {
 	case wire.WatcherChildren:
-		return []Kind{Child}
+		return []Kind{ChildWatch}
 	case wire.WatcherData:
-		return []Kind{Data}
+		return []Kind{DataWatch}
 	case wire.WatcherPersistent:
-		return []Kind{Persistent}
+		return []Kind{PersistentWatch}
 	case wire.WatcherRecursive:
-		return []Kind{Recursive}
+		return []Kind{RecursiveWatch}
 	case wire.WatcherAny:
-		return []Kind{Data, Child, Persistent, Recursive}
+		return []Kind{DataWatch, ChildWatch, PersistentWatch, RecursiveWatch}
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func selected(wt wire.WatcherType) []Kind {
 // Has reports whether c has a watch of the given type on path.
 func (t *Table) Has(c ConnID, path string, wt wire.WatcherType) bool {
 	w := t.byConn[c]
-	return w != nil && t.hasAny(w, path, selected(wt))
+	return w != nil && t.hasAny(w, path, kindsOfType(wt))
 }
 
 // Remove removes c's watches of the given type on path. It returns false if there are none.
@@ -210,7 +210,7 @@ func (t *Table) Remove(c ConnID, path string, wt wire.WatcherType) (found bool) 
 	if w == nil {
 		return false
 	}
-	for _, k := range selected(wt) {
+	for _, k := range kindsOfType(wt) {
 		if n := t.find(w, path, k); n != 0 {
 			t.remove(w, path, k, n)
 			found = true
@@ -226,8 +226,8 @@ func (t *Table) Counts() (watchers, paths, watches int) { return t.nodeWatchers,
 // TotalWatches returns the number of watches on nodes and on children. A persistent watch counts as both.
 func (t *Table) TotalWatches() int { return t.nodes + t.children }
 
-// Each calls f for every connection and every path that it watches, in no order. Child watches are excluded.
-func (t *Table) Each(f func(c ConnID, path string)) {
+// EachDataWatch calls f for every connection and every path that it watches, in no order. Child watches are excluded.
+func (t *Table) EachDataWatch(f func(c ConnID, path string)) {
 	for c, w := range t.byConn {
 		for i, k := range nodeKinds {
 			for p := range w.byKind[k].paths {
@@ -239,9 +239,9 @@ func (t *Table) Each(f func(c ConnID, path string)) {
 	}
 }
 
-// CountFor returns the number of c's watches, counted as in TotalWatches, and their memory. The memory estimate assumes
+// ConnUsage returns the number of c's watches, counted as in TotalWatches, and their memory. The memory estimate assumes
 // that no other connection watches the same paths.
-func (t *Table) CountFor(c ConnID) (watches int, bytes int64) {
+func (t *Table) ConnUsage(c ConnID) (watches int, bytes int64) {
 	if w := t.byConn[c]; w != nil {
 		return w.nodes + w.children, w.bytes
 	}
@@ -253,14 +253,14 @@ func (t *Table) CountFor(c ConnID) (watches int, bytes int64) {
 func (t *Table) Sample(limit int, f func(path string, n int)) {
 	for k := range kinds {
 		x, weight := &t.indexes[k], 1
-		if k == Persistent {
+		if k == PersistentWatch {
 			weight = 2
 		}
 		// The stride is odd, so that the sample is not biased by a client that alternates between two paths. It also
 		// grows with the number of slots, because there may be millions of free slots to skip.
 		stride := max(uint32(x.count/limit), x.slots/uint32(256*limit)) | 1
 		for n := uint32(1); n <= x.slots; n += stride {
-			if at := x.watches.At(n); at.path != 0 && !t.byNumber[at.watcher].dropped {
+			if at := x.watches.At(n); at.path != 0 && !t.byID[at.watcher].dropped {
 				f(x.paths.Text(at.path), weight*int(stride))
 			}
 		}

@@ -29,14 +29,14 @@ func below(path, ancestor string) bool {
 	return ancestor == "/" && strings.HasPrefix(path, "/") && path != "/" || ancestor != "" && strings.HasPrefix(path, ancestor+"/")
 }
 
-// hears reports whether an event on path triggers the watch k.
-func (k key) hears(e wire.EventType, path string) bool {
+// firesOn reports whether an event on path triggers the watch k.
+func (k key) firesOn(e wire.EventType, path string) bool {
 	switch k.k {
-	case Data:
+	case DataWatch:
 		return k.path == path && e != wire.EventNodeChildrenChanged
-	case Child:
+	case ChildWatch:
 		return k.path == path && (e == wire.EventNodeChildrenChanged || e == wire.EventNodeDeleted)
-	case Persistent:
+	case PersistentWatch:
 		return k.path == path
 	}
 	return e != wire.EventNodeChildrenChanged && (k.path == path || below(path, k.path))
@@ -45,8 +45,8 @@ func (k key) hears(e wire.EventType, path string) bool {
 func (m model) fire(e wire.EventType, path string) []ConnID {
 	told := map[ConnID]bool{}
 	for k := range maps.Clone(m) {
-		if k.hears(e, path) {
-			if told[k.w] = true; k.k == Data || k.k == Child {
+		if k.firesOn(e, path) {
+			if told[k.w] = true; k.k == DataWatch || k.k == ChildWatch {
 				delete(m, k)
 			}
 		}
@@ -55,8 +55,8 @@ func (m model) fire(e wire.EventType, path string) []ConnID {
 }
 
 // typeOf maps each kind of watch to the WatcherType that removes only that kind.
-var typeOf = map[Kind]wire.WatcherType{Data: wire.WatcherData, Child: wire.WatcherChildren,
-	Persistent: wire.WatcherPersistent, Recursive: wire.WatcherRecursive}
+var typeOf = map[Kind]wire.WatcherType{DataWatch: wire.WatcherData, ChildWatch: wire.WatcherChildren,
+	PersistentWatch: wire.WatcherPersistent, RecursiveWatch: wire.WatcherRecursive}
 
 func (m model) has(w ConnID, path string, wt wire.WatcherType) bool {
 	return slices.ContainsFunc(allKinds, func(k Kind) bool {
@@ -82,7 +82,7 @@ func (m model) drop(w ConnID) {
 func (m model) onNodes() map[key]bool {
 	pairs := map[key]bool{}
 	for k := range m {
-		if k.k != Child {
+		if k.k != ChildWatch {
 			pairs[key{k.path, k.w, 0}] = true
 		}
 	}
@@ -101,7 +101,7 @@ var (
 	paths    = []string{"/", "/a", "/a/b", "/a/b/c", "/ab", "/ab/c", "", "x", "/b"}
 	events   = []wire.EventType{wire.EventNodeCreated, wire.EventNodeDeleted, wire.EventNodeDataChanged, wire.EventNodeChildrenChanged}
 	types    = []wire.WatcherType{wire.WatcherChildren, wire.WatcherData, wire.WatcherAny, wire.WatcherPersistent, wire.WatcherRecursive}
-	allKinds = []Kind{Data, Child, Persistent, Recursive}
+	allKinds = []Kind{DataWatch, ChildWatch, PersistentWatch, RecursiveWatch}
 )
 
 // step makes one random call on the table and the model. It returns a description of the
@@ -145,7 +145,7 @@ func compare(t *Table, m model) string {
 		return difference
 	}
 	each := map[key]int{}
-	t.Each(func(w ConnID, path string) { each[key{path, w, 0}]++ })
+	t.EachDataWatch(func(w ConnID, path string) { each[key{path, w, 0}]++ })
 	for k := range m.onNodes() {
 		each[k]--
 	}
@@ -171,7 +171,7 @@ func compareAccounts(t *Table, m model) string {
 	counts, bytes, onChildren := map[ConnID]int{}, map[ConnID]int64{}, map[key]bool{}
 	for k := range m {
 		bytes[k.w] += int64(watchBytes + len(k.path))
-		if k.k == Child || k.k == Persistent {
+		if k.k == ChildWatch || k.k == PersistentWatch {
 			onChildren[key{k.path, k.w, 0}] = true
 		}
 	}
@@ -181,7 +181,7 @@ func compareAccounts(t *Table, m model) string {
 		}
 	}
 	for w := ConnID(1); w <= 4; w++ {
-		if n, b := t.CountFor(w); n != counts[w] || b != bytes[w] {
+		if n, b := t.ConnUsage(w); n != counts[w] || b != bytes[w] {
 			return fmt.Sprintf("HeldBy(%d) = %d, %d bytes; want %d, %d", w, n, b, counts[w], bytes[w])
 		}
 	}
@@ -193,7 +193,7 @@ func compareAccounts(t *Table, m model) string {
 
 func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 	seeds := 50
-	if servertest.LongEnabled() {
+	if servertest.LongTestsEnabled() {
 		seeds = 200
 	}
 	for seed := range seeds {
@@ -222,7 +222,7 @@ func checkEmpty(t *testing.T, table *Table) {
 	t.Helper()
 	watchers, paths, _ := table.Counts()
 	if table.slots() != 0 || table.live != 0 || table.TotalWatches() != 0 || watchers != 0 || paths != 0 ||
-		len(table.byConn) != 0 || len(table.freeNumbers) != len(table.byNumber) {
+		len(table.byConn) != 0 || len(table.freeIDs) != len(table.byID) {
 		t.Errorf("got %+v, want an empty table", table)
 	}
 }
@@ -230,8 +230,8 @@ func checkEmpty(t *testing.T, table *Table) {
 // TestTable_WatchKindsAreIndependent: when one kind of watch is fired or removed, the other kinds of the
 // same connection on the same path stay.
 func TestTable_WatchKindsAreIndependent(t *testing.T) {
-	for _, lasting := range []Kind{Persistent, Recursive} {
-		for _, once := range []Kind{Data, Child} {
+	for _, lasting := range []Kind{PersistentWatch, RecursiveWatch} {
+		for _, once := range []Kind{DataWatch, ChildWatch} {
 			for _, e := range events {
 				table := NewTable()
 				table.Add(1, "/a", lasting)
@@ -252,13 +252,13 @@ func TestTable_WatchKindsAreIndependent(t *testing.T) {
 func TestTable_NotifiesAConnectionOnceForSeveralMatchingWatches(t *testing.T) {
 	table := NewTable()
 	for _, p := range []string{"/", "/a", "/a/b"} {
-		table.Add(7, p, Recursive)
+		table.Add(7, p, RecursiveWatch)
 	}
 	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []ConnID{7}) {
 		t.Errorf("got %v; want only connection 7", got)
 	}
-	table.Add(7, "/a/b", Data)
-	table.Add(7, "/a/b", Child)
+	table.Add(7, "/a/b", DataWatch)
+	table.Add(7, "/a/b", ChildWatch)
 	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []ConnID{7}) {
 		t.Errorf("got %v; want only connection 7", got)
 	}
@@ -272,15 +272,15 @@ func TestTable_FireIsLinearInWatchers(t *testing.T) {
 	cost := func(n int) time.Duration {
 		table := NewTable()
 		for w := range ConnID(n) {
-			table.Add(w, "/", Recursive)
-			table.Add(w, "/a", Recursive)
-			table.Add(w, "/a/b", Persistent)
+			table.Add(w, "/", RecursiveWatch)
+			table.Add(w, "/a", RecursiveWatch)
+			table.Add(w, "/a/b", PersistentWatch)
 		}
 		least := time.Hour // best of several runs, since the garbage collector may disturb one
 		for range 5 {
-			begin := processorTime(t)
+			begin := cpuTime(t)
 			got := table.Fire(wire.EventNodeDeleted, "/a/b", nil)
-			least = min(least, processorTime(t)-begin)
+			least = min(least, cpuTime(t)-begin)
 			if len(got) != n {
 				t.Fatalf("%d of %d watchers get the event", len(got), n)
 			}
@@ -293,8 +293,8 @@ func TestTable_FireIsLinearInWatchers(t *testing.T) {
 	}
 }
 
-// processorTime returns the CPU time that this process has used. Other processes have no influence on it.
-func processorTime(t *testing.T) time.Duration {
+// cpuTime returns the CPU time that this process has used. Other processes have no influence on it.
+func cpuTime(t *testing.T) time.Duration {
 	t.Helper()
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -305,10 +305,10 @@ func processorTime(t *testing.T) time.Duration {
 
 func TestTable_RemovingAConnectionKeepsOtherWatches(t *testing.T) {
 	table := NewTable()
-	table.Add(1, "/kept", Recursive)
-	table.Add(1, "/fired", Data)
+	table.Add(1, "/kept", RecursiveWatch)
+	table.Add(1, "/fired", DataWatch)
 	for i := range 2 * minRebuild {
-		table.Add(2, fmt.Sprint("/leak/", i), Data)
+		table.Add(2, fmt.Sprint("/leak/", i), DataWatch)
 	}
 	sampled := 0
 	table.Sample(1000, func(_ string, n int) { sampled += n })
@@ -317,7 +317,7 @@ func TestTable_RemovingAConnectionKeepsOtherWatches(t *testing.T) {
 	}
 	table.RemoveConn(2)
 	table.Fire(wire.EventNodeDeleted, "/fired", nil)
-	if n, bytes := table.CountFor(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.slots() > 2 {
+	if n, bytes := table.ConnUsage(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.slots() > 2 {
 		t.Errorf("HeldBy = %d, %d bytes in %d slots, want 1 watch in at most 2", n, bytes, table.slots())
 	}
 	if got := table.Fire(wire.EventNodeCreated, "/kept/a", nil); len(got) != 1 {

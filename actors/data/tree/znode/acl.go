@@ -40,11 +40,11 @@ func Permitted(acl []wire.ACL, perm wire.Perm, auth []wire.ID) bool {
 // fixACL validates the ACL in the record's request, and returns it in the form to store. An ACL that an Apache
 // ZooKeeper leader has already accepted is returned unchanged.
 func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
-	if e.rec.Flags&schema.FlagRelayed != 0 {
+	if e.rec.Flags&schema.FlagFromZooKeeper != 0 {
 		return acl, wire.OK
 	}
 	fixed, code := fixACL(acl, e.auth(), e.schemes())
-	if e.rec.ClusterVersion < rules39 && slices.ContainsFunc(fixed, isIPv6) {
+	if e.rec.ClusterVersion < versionZooKeeper39 && slices.ContainsFunc(fixed, isIPv6) {
 		return nil, wire.InvalidACL
 	}
 	return fixed, code

@@ -12,7 +12,7 @@ func (t *Tree) ACLMentions(id wire.ID, path string) bool {
 	if n := t.find(path); n != 0 && slices.ContainsFunc(*t.nodes.ACL(n), func(a wire.ACL) bool { return a.ID == id }) {
 		return true
 	}
-	return t.nodes.AnyACLNames(id)
+	return t.nodes.AnyACLMentions(id)
 }
 
 // HasPrivateNodes reports whether any znode is not world-readable.
@@ -20,7 +20,7 @@ func (t *Tree) HasPrivateNodes() bool { return t.nodes.HasPrivateACL() }
 
 // CanReadAll reports whether a client with these identities may read every znode.
 func (t *Tree) CanReadAll(ids []wire.ID) bool {
-	return t.nodes.EachACL(func(acl []wire.ACL) bool { return len(acl) == 0 || Permitted(acl, wire.PermRead, ids) })
+	return t.nodes.AllACLsSatisfy(func(acl []wire.ACL) bool { return len(acl) == 0 || Permitted(acl, wire.PermRead, ids) })
 }
 
 // RestrictingACLs returns those ACLs of the znode at path and of its ancestors that do not grant READ to everybody. The

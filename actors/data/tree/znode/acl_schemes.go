@@ -8,28 +8,28 @@ import (
 	"troupe/wire/schema"
 )
 
-// rulesLogin is the first cluster version in which ACLs may use the sasl and x509 schemes. In earlier records, clients
+// versionSASLAndX509 is the first cluster version in which ACLs may use the sasl and x509 schemes. In earlier records, clients
 // have no such identities.
-const rulesLogin = 3
+const versionSASLAndX509 = 3
 
-// rulesNoDigest is the first cluster version in which the digest scheme can be disabled.
-const rulesNoDigest = 4
+// versionNoDigest is the first cluster version in which the digest scheme can be disabled.
+const versionNoDigest = 4
 
-// rulesAltName is the first cluster version in which a client identified by a subject alternative name may use such
+// versionAltNames is the first cluster version in which a client identified by a subject alternative name may use such
 // names in ACLs. They need not be distinguished names.
-const rulesAltName = 4
+const versionAltNames = 4
 
 // auth returns the client's identities that are valid at the record's cluster version.
 func (e *evaluation) auth() []wire.ID {
 	later := func(id wire.ID) bool { return id.Scheme == "sasl" || id.Scheme == "x509" }
-	if e.rec.ClusterVersion >= rulesLogin || !slices.ContainsFunc(e.rec.Auth, later) {
+	if e.rec.ClusterVersion >= versionSASLAndX509 || !slices.ContainsFunc(e.rec.Auth, later) {
 		return e.rec.Auth
 	}
 	return slices.DeleteFunc(slices.Clone(e.rec.Auth), later)
 }
 
 // schemes is the set of ACL schemes allowed besides world and ip. Its bits are the record flags FlagSASL, FlagX509 and
-// FlagNoDigest, and altNames.
+// FlagNoDigestACL, and altNames.
 type schemes uint16
 
 // altNames is the bit in schemes that allows subject alternative names as x509 ids in ACLs. It is derived from the
@@ -37,17 +37,17 @@ type schemes uint16
 const altNames schemes = 1 << 8
 
 func (e *evaluation) schemes() schemes {
-	if e.rec.ClusterVersion < rulesLogin {
+	if e.rec.ClusterVersion < versionSASLAndX509 {
 		return 0
 	}
 	s := schemes(e.rec.Flags)
-	if e.rec.ClusterVersion < rulesNoDigest {
-		s &^= schemes(schema.FlagNoDigest)
+	if e.rec.ClusterVersion < versionNoDigest {
+		s &^= schemes(schema.FlagNoDigestACL)
 	}
 	if slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "sasl" }) {
 		s |= schemes(schema.FlagSASL) // the client has a SASL identity, so the servers have SASL enabled
 	}
-	if e.rec.ClusterVersion >= rulesAltName && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID) }) {
+	if e.rec.ClusterVersion >= versionAltNames && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID) }) {
 		s |= altNames
 	}
 	return s
@@ -56,7 +56,7 @@ func (e *evaluation) schemes() schemes {
 func (s schemes) has(scheme string) bool {
 	switch scheme {
 	case "digest":
-		return s&schemes(schema.FlagNoDigest) == 0
+		return s&schemes(schema.FlagNoDigestACL) == 0
 	case "sasl":
 		return s&schemes(schema.FlagSASL) != 0
 	case "x509":

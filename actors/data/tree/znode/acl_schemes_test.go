@@ -22,7 +22,7 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 		if got := both.valid(id(c.scheme, c.id)); got != c.want {
 			t.Errorf("valid(%s:%s) = %t, want %t", c.scheme, c.id, got, c.want)
 		}
-		if schemes(schema.FlagNoDigest).valid(id(c.scheme, c.id)) {
+		if schemes(schema.FlagNoDigestACL).valid(id(c.scheme, c.id)) {
 			t.Errorf("%s:%s is valid without the scheme", c.scheme, c.id)
 		}
 	}
@@ -35,10 +35,10 @@ func TestTree_SASLAndX509ACLsNeedClusterVersionAndEnabledScheme(t *testing.T) {
 	mine := wire.ACL{Perms: 31, ID: id("auth", "")}
 	w := newFixture(t)
 	w.auth = []wire.ID{id("ip", "127.0.0.1"), id("sasl", "bob"), id("x509", "CN=bob")}
-	w.clusterVersion = rulesLogin - 1
+	w.clusterVersion = versionSASLAndX509 - 1
 	w.fails(wire.InvalidACL, createACL("/a", bob))
 	w.fails(wire.InvalidACL, createACL("/a", mine))
-	w.clusterVersion = rulesLogin
+	w.clusterVersion = versionSASLAndX509
 	w.ok(createACL("/a", bob), createACL("/b", mine), set("/a", "x"))
 	w.fails(wire.InvalidACL, createACL("/c", wire.ACL{Perms: 31, ID: id("x509", "CN=bob")}))
 	if z, _ := w.tree.Lookup("/b"); len(*z.ACL) != 1 || (*z.ACL)[0] != bob {
@@ -48,7 +48,7 @@ func TestTree_SASLAndX509ACLsNeedClusterVersionAndEnabledScheme(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{id("sasl", "super")}
 	w.ok(set("/a", "x"))
-	w.clusterVersion = rulesLogin - 1 // records of an earlier cluster version are still refused
+	w.clusterVersion = versionSASLAndX509 - 1 // records of an earlier cluster version are still refused
 	w.fails(wire.NoAuth, set("/a", "x"))
 }
 
@@ -58,7 +58,7 @@ func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	other := wire.ACL{Perms: 31, ID: id("x509", "spiffe://example.com/other")}
 	w := newFixture(t)
 	w.flags = schema.FlagX509
-	w.clusterVersion = rulesAltName
+	w.clusterVersion = versionAltNames
 	w.auth = []wire.ID{id("x509", "CN=bob")}
 	w.fails(wire.InvalidACL, createACL("/a", other))
 	w.auth = []wire.ID{id("x509", "spiffe://example.com/bob")}
@@ -66,7 +66,7 @@ func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{other.ID}
 	w.ok(set("/a", "x"))
-	w.clusterVersion = rulesAltName - 1 // older cluster versions refuse alternative names in ACLs
+	w.clusterVersion = versionAltNames - 1 // older cluster versions refuse alternative names in ACLs
 	w.fails(wire.InvalidACL, createACL("/b", other))
 }
 
@@ -77,9 +77,9 @@ func TestTree_DisabledDigestSchemeIsRefusedInACLs(t *testing.T) {
 	w := newFixture(t)
 	w.auth = []wire.ID{bob.ID}
 	w.ok(createACL("/a", bob), createACL("/b", mine))
-	w.flags |= schema.FlagNoDigest
+	w.flags |= schema.FlagNoDigestACL
 	w.fails(wire.InvalidACL, createACL("/c", bob))
 	w.fails(wire.InvalidACL, createACL("/c", mine))
-	w.clusterVersion = rulesNoDigest - 1 // older cluster versions accept digest ACLs regardless
+	w.clusterVersion = versionNoDigest - 1 // older cluster versions accept digest ACLs regardless
 	w.ok(createACL("/c", bob))
 }

@@ -11,10 +11,10 @@ type ChangeKind uint8
 
 // The kinds of changes.
 const (
-	ChangePut    ChangeKind = iota // replace a znode's value without firing a watch: ACLs, parents, quota usage
-	Set                            // replace a znode's value because of setData, which fires watches
-	ChangeInsert                   // create a node
-	Remove                         // delete a node
+	ChangeMetadata ChangeKind = iota // replace a znode's value without firing a watch: ACLs, parents, quota usage
+	ChangeSetData                    // replace a znode's value because of setData, which fires watches
+	ChangeCreate                     // create a node
+	ChangeDelete                     // delete a node
 )
 
 // Change is one step of a Txn. Node is the new value, or for a deletion the last one. Its data may share
@@ -74,17 +74,17 @@ func (t *Tree) finish(r *schema.Record, txn *Txn) {
 
 func (t *Tree) perform(c *Change, events []Event) []Event {
 	switch c.Kind {
-	case ChangePut, Set:
+	case ChangeMetadata, ChangeSetData:
 		n := t.find(c.Path)
 		t.touch(n, c.Path)
 		t.replace(n, c.Path, c.Node)
-		if c.Kind == Set {
+		if c.Kind == ChangeSetData {
 			events = append(events, Event{wire.EventNodeDataChanged, c.Path, c.Node.ACL, len(c.Node.Data)})
 		}
-	case ChangeInsert:
+	case ChangeCreate:
 		t.touch(t.insert(c.Path, c.Node), c.Path)
 		events = append(events, Event{wire.EventNodeCreated, c.Path, c.Node.ACL, len(c.Node.Data)}, t.childrenChanged(c.Path))
-	case Remove:
+	case ChangeDelete:
 		t.remove(c.Path)
 		events = append(events, Event{wire.EventNodeDeleted, c.Path, c.Node.ACL, 0}, t.childrenChanged(c.Path))
 	}

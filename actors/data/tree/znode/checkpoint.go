@@ -22,10 +22,10 @@ type dirtySet struct {
 	values               []capture // the values captured so far for the snapshot in progress
 }
 
-// marks is the sum of the two dirty marks, 1 and 2, so that subtracting one mark gives the other. One mark means that a
+// markSum is the sum of the two dirty marks, 1 and 2, so that subtracting one mark gives the other. One mark means that a
 // znode has changed since the current checkpoint began. The other means that this checkpoint has yet to capture the
 // znode. The two swap meanings at each checkpoint. A clean znode has mark 0.
-const marks = 1 + 2
+const markSum = 1 + 2
 
 // Snapshot holds the values, as of one zxid, of all nodes and sessions changed since the previous snapshot. The values
 // are immutable, and nil means deleted.
@@ -72,7 +72,7 @@ func byPath(values []capture) iter.Seq2[string, *schema.Znode] {
 }
 
 func (d *dirtySet) reset() {
-	d.mark = marks - max(d.mark, 1)
+	d.mark = markSum - max(d.mark, 1)
 	d.nodes = nil
 	d.sessions = make(map[wire.SessionID]struct{})
 }
@@ -81,13 +81,13 @@ func (d *dirtySet) reset() {
 // node yet, its old value is captured now (copy on write).
 func (t *Tree) touch(n slab.NodeID, path string) {
 	d := &t.dirty
-	switch t.nodes.Mark(n) {
+	switch t.nodes.DirtyMark(n) {
 	case d.mark:
 		return
-	case marks - d.mark:
+	case markSum - d.mark:
 		d.values = append(d.values, capture{path, t.value(n)})
 	}
-	t.nodes.SetMark(n, d.mark)
+	t.nodes.SetDirtyMark(n, d.mark)
 	d.nodes = append(d.nodes, change{path, n})
 }
 
@@ -133,9 +133,9 @@ func (t *Tree) ContinueSnapshot(n int) *Snapshot {
 			p.n = t.find(p.path)
 		}
 		c := capture{path: p.path}
-		if p.n != 0 && t.nodes.Mark(p.n) == marks-d.mark {
+		if p.n != 0 && t.nodes.DirtyMark(p.n) == markSum-d.mark {
 			c.z = t.value(p.n)
-			t.nodes.SetMark(p.n, 0)
+			t.nodes.SetDirtyMark(p.n, 0)
 		}
 		d.values = append(d.values, c)
 	}

@@ -19,7 +19,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	if code := e.checkMode(q); code != wire.OK {
 		return nil, code
 	}
-	if q.IsEphemeral() && e.rec.Flags&schema.FlagLocal != 0 {
+	if q.IsEphemeral() && e.rec.Flags&schema.FlagLocalSession != 0 {
 		return nil, wire.EphemeralOnLocal
 	}
 	if q.Path == wire.NullPath {
@@ -68,8 +68,8 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	grown := *parent
 	grown.ChildrenCreated++
 	grown.Pzxid = e.rec.Zxid
-	e.emit(Change{ChangePut, parentPath, &grown}, children+1)
-	e.emit(Change{ChangeInsert, path, z}, 0)
+	e.emit(Change{ChangeMetadata, parentPath, &grown}, children+1)
+	e.emit(Change{ChangeCreate, path, z}, 0)
 	e.countQuota(quota, int64(len(q.Data)), 1)
 	if q.Kind == wire.OpCreate || q.Kind == wire.OpCreateIfNotExists {
 		return &wire.PathReply{Path: path}, wire.OK
@@ -80,7 +80,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 func (e *evaluation) checkMode(q *wire.Create) wire.ErrorCode {
 	ifMissing := q.Kind == wire.OpCreateIfNotExists
 	switch {
-	case ifMissing && e.rec.ClusterVersion < schema.ClusterVersionKeeper:
+	case ifMissing && e.rec.ClusterVersion < schema.ClusterVersionKeeperOps:
 		return wire.Unimplemented
 	case !q.Mode.Valid(), ifMissing && q.Mode.Sequential():
 		return wire.BadArguments
@@ -105,9 +105,9 @@ func (e *evaluation) newNode(q *wire.Create, acl []wire.ACL) *schema.Znode {
 		q.Kind == wire.OpCreateIfNotExists && q.Mode == wire.ModeContainer:
 		z.Kind = wire.Container
 	case q.IsEphemeral():
-		z.Kind, z.Owner = wire.Ephemeral, int64(r.Session)
+		z.Kind, z.OwnerOrTTL = wire.Ephemeral, int64(r.Session)
 	case q.Mode.TTL():
-		z.Kind, z.Owner = wire.TTL, q.TTL
+		z.Kind, z.OwnerOrTTL = wire.TTL, q.TTL
 	}
 	return z
 }

@@ -189,7 +189,7 @@ func TestCreate_ModeSelectsZnodeKind(t *testing.T) {
 			}
 		}
 		z, _ := w.tree.Lookup(path)
-		if z.Kind != c.kind || z.Owner != c.owner || w.stat(path).EphemeralOwner != c.eo || z.Data != nil {
+		if z.Kind != c.kind || z.OwnerOrTTL != c.owner || w.stat(path).EphemeralOwner != c.eo || z.Data != nil {
 			t.Errorf("%v with mode %d created a znode with the wrong kind, owner or data: %+v", c.op, c.mode, z)
 		}
 	}

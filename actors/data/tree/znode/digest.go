@@ -15,7 +15,7 @@ func Digest(path string, z *schema.Znode) uint64 {
 	var buf [512]byte // most nodes fit, and are hashed in one call
 	b := append(buf[:0], path...)
 	for _, v := range [...]uint64{uint64(z.Czxid), uint64(z.Mzxid), uint64(z.Pzxid), uint64(z.Ctime),
-		uint64(z.Mtime), uint64(z.Owner), uint64(uint32(z.Version))<<32 | uint64(uint32(z.Aversion)),
+		uint64(z.Mtime), uint64(z.OwnerOrTTL), uint64(uint32(z.Version))<<32 | uint64(uint32(z.Aversion)),
 		uint64(uint32(z.ChildrenCreated))<<32 | uint64(z.Kind), uint64(len(path)), dataLength(z.Data)} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}

@@ -32,28 +32,28 @@ type Outcome struct {
 	// Panic is the value that Evaluate panicked with, if it did. This is a bug, and has to be logged.
 	// The client gets SystemError, the same from every server.
 	Panic any
-	// OverQuota is the path whose write was refused for exceeding a quota, or "".
-	OverQuota string
+	// OverQuotaPath is the path whose write was refused for exceeding a quota, or "".
+	OverQuotaPath string
 }
 
-// rules39 is the first cluster version whose records follow ZooKeeper 3.9's semantics. Earlier records follow 3.8's.
-const rules39 = 2
+// versionZooKeeper39 is the first cluster version whose records follow ZooKeeper 3.9's semantics. Earlier records follow 3.8's.
+const versionZooKeeper39 = 2
 
 // evaluation is the state of evaluating one record: its changes so far, and an overlay through which
 // later operations of a multi, and the quotas, see these changes.
 type evaluation struct {
-	view      View
-	rec       *schema.Record
-	changes   []Change
-	refused   string              // the path whose write exceeded a quota
-	grown     int                 // net memory in bytes that the record's operations have added so far
-	removal   int                 // temporary memory in bytes that its recursive removals need
-	overlay   map[string]overlaid // znodes as changed so far; nil for a single operation without quotas
-	added     map[string]names    // names of the created znodes by parent path; nil unless a removeRecursive needs them
-	gone      []string            // paths to remove later; becomes Txn.DeferredRemovals
-	idle      []int               // operations that changed nothing; becomes Txn.NoOps
-	addsQuota bool                // an earlier operation of the record has created a quota
-	pause     YieldFunc           // lets reads run between steps; nil to evaluate in one step
+	view             View
+	rec              *schema.Record
+	changes          []Change
+	overQuotaPath    string              // the path whose write exceeded a quota
+	grownBytes       int                 // net memory in bytes that the record's operations have added so far
+	removalBytes     int                 // temporary memory in bytes that its recursive removals need
+	overlay          map[string]overlaid // znodes as changed so far; nil for a single operation without quotas
+	added            map[string]names    // names of the created znodes by parent path; nil unless a removeRecursive needs them
+	deferredRemovals []string            // paths to remove later; becomes Txn.DeferredRemovals
+	noOps            []int               // operations that changed nothing; becomes Txn.NoOps
+	addsQuota        bool                // an earlier operation of the record has created a quota
+	pause            YieldFunc           // lets reads run between steps; nil to evaluate in one step
 }
 
 type names map[string]struct{}
@@ -73,14 +73,14 @@ func (t *Tree) EvaluateIncrementally(r *schema.Record, pause YieldFunc) (txn Txn
 	return evaluate(t, r, pause)
 }
 
-// Aborted is the value with which a YieldFunc panics in order to cancel the incremental evaluation or application of a
+// EvaluationAborted is the value with which a YieldFunc panics in order to cancel the incremental evaluation or application of a
 // record.
-type Aborted struct{}
+type EvaluationAborted struct{}
 
 func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
-			if _, is := p.(Aborted); is {
+			if _, is := p.(EvaluationAborted); is {
 				panic(p)
 			}
 			txn, out = Txn{}, Outcome{Err: wire.SystemError, Panic: p}
@@ -93,7 +93,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	case wire.OpNewEpoch:
 		return Txn{}, Outcome{}
 	case wire.OpError:
-		return Txn{}, failure(r.Body)
+		return Txn{}, failedApacheTxn(r.Body)
 	case wire.OpChangeServers:
 		return changeServers(v, r)
 	case wire.OpReconfigured:
@@ -111,7 +111,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 		return Txn{OpenedSession: &schema.Session{Timeout: c.Timeout, Password: bytes.Clone(c.Password)}}, Outcome{}
 	}
 	// With these flags, the Apache leader or the client's own server has already validated the session.
-	const checked = schema.FlagRelayed | schema.FlagLocal
+	const checked = schema.FlagFromZooKeeper | schema.FlagLocalSession
 	if r.Session != 0 && r.Flags&checked == 0 && !v.HasSession(r.Session) {
 		return Txn{}, Outcome{Err: wire.SessionExpired}
 	}
@@ -123,10 +123,10 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	}
 	body, code := e.operation(req)
 	if code != wire.OK {
-		return Txn{}, Outcome{Err: code, OverQuota: e.refused}
+		return Txn{}, Outcome{Err: code, OverQuotaPath: e.overQuotaPath}
 	}
 	e.recordNoOp(req, 0, 0)
-	return Txn{Changes: e.changes, DeferredRemovals: e.gone, NoOps: e.idle}, Outcome{Body: body}
+	return Txn{Changes: e.changes, DeferredRemovals: e.deferredRemovals, NoOps: e.noOps}, Outcome{Body: body}
 }
 
 // request returns a record's request, decoding it from the body if necessary.
@@ -152,7 +152,7 @@ func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 		return e.check(q)
 	case *wire.DeleteContainer:
 		return e.deleteContainer(q)
-	case *wire.RaiseCounters:
+	case *wire.RaiseVersions:
 		return nil, e.raiseCounters(q)
 	case *wire.Reconfig:
 		return nil, wire.ReconfigDisabled
@@ -167,10 +167,10 @@ func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 	e.overlay, e.changes = make(map[string]overlaid, len(m.Ops)), make([]Change, 0, 2*len(m.Ops))
 	malformed := Outcome{Err: wire.MarshallingError}
-	if slices.ContainsFunc(m.Ops, isRead) || e.rec.ClusterVersion >= rules39 && slices.ContainsFunc(m.Ops, isMalformed) {
+	if slices.ContainsFunc(m.Ops, isRead) || e.rec.ClusterVersion >= versionZooKeeper39 && slices.ContainsFunc(m.Ops, isMalformed) {
 		return Txn{}, malformed
 	}
-	if e.rec.ClusterVersion < schema.ClusterVersionRestore && slices.ContainsFunc(m.Ops, isRestoreOp) {
+	if e.rec.ClusterVersion < schema.ClusterVersionSubtreeRestore && slices.ContainsFunc(m.Ops, isRestoreOp) {
 		return Txn{}, malformed // fail like older releases, which cannot decode these operations
 	}
 	if slices.ContainsFunc(m.Ops, func(op wire.Request) bool { return op.Op() == wire.OpRemoveRecursive }) {
@@ -188,13 +188,13 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 			return Txn{}, malformed
 		}
 		if code != wire.OK {
-			return Txn{}, Outcome{Body: failedMulti(len(m.Ops), i, code), OverQuota: e.refused}
+			return Txn{}, Outcome{Body: failedMulti(len(m.Ops), i, code), OverQuotaPath: e.overQuotaPath}
 		}
 		results = append(results, wire.Result{Op: resultType(op.Op()), Body: body})
 		e.recordNoOp(op, i, before)
 		e.yieldOnce()
 	}
-	return Txn{Changes: e.changes, NoOps: e.idle}, Outcome{Body: &wire.MultiReply{Results: results}}
+	return Txn{Changes: e.changes, NoOps: e.noOps}, Outcome{Body: &wire.MultiReply{Results: results}}
 }
 
 func isRead(op wire.Request) bool { return !op.Op().IsWrite() }
@@ -222,7 +222,7 @@ func (e *evaluation) normalizeOp(op wire.Request) (wire.Request, bool) {
 	if !ok || q.Kind == wire.OpCreateIfNotExists {
 		return op, true
 	}
-	if e.rec.ClusterVersion < rules39 {
+	if e.rec.ClusterVersion < versionZooKeeper39 {
 		return normalizeOp38(q)
 	}
 	c := *q
@@ -317,13 +317,13 @@ func (e *evaluation) emit(c Change, children int) {
 	if e.overlay == nil {
 		return
 	}
-	if c.Kind == Remove {
+	if c.Kind == ChangeDelete {
 		delete(e.added, c.Path)
 		e.overlay[c.Path] = overlaid{}
 		return
 	}
 	e.overlay[c.Path] = overlaid{c.Node, children}
-	if c.Kind == ChangeInsert {
+	if c.Kind == ChangeCreate {
 		e.addsQuota = e.addsQuota || isLimits(c.Path)
 		e.noteAdded(c.Path)
 	}
@@ -353,7 +353,7 @@ func (e *evaluation) permit(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
 // nextVersion returns the version after v. As in ZooKeeper 3.10, it skips -1 after an overflow, because -1 in a request
 // means any version. Records of cluster versions before rules39 do not skip it.
 func (e *evaluation) nextVersion(v int32) int32 {
-	if v++; v == -1 && e.rec.ClusterVersion >= rules39 {
+	if v++; v == -1 && e.rec.ClusterVersion >= versionZooKeeper39 {
 		return 0
 	}
 	return v

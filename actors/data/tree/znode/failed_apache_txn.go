@@ -5,9 +5,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// failure converts the body of an error record to the client's reply. Such a record is written during a migration, when
+// failedApacheTxn converts the body of an error record to the client's reply. Such a record is written during a migration, when
 // the Apache ZooKeeper leader that this server follows has rejected a request.
-func failure(body []byte) Outcome {
+func failedApacheTxn(body []byte) Outcome {
 	f, err := schema.DecodeFailedWrite(body)
 	switch {
 	case err != nil || len(f.Codes) == 0:

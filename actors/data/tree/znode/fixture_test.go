@@ -209,7 +209,7 @@ func flatten(t *Tree) flat {
 	f := flat{applied: t.applied, digest: t.digest, counts: t.Counts(), limits: t.limits, reapable: map[string]struct{}{},
 		nodes: map[string]schema.Znode{}, acls: map[string][]wire.ACL{}, children: map[string][]string{},
 		sessions: map[wire.SessionID]schema.Session{}, ephemerals: map[wire.SessionID][]string{}}
-	t.EachExpiringNode(func(path string, _ *schema.Znode, _ int) bool {
+	t.EachContainerOrTTLNode(func(path string, _ *schema.Znode, _ int) bool {
 		f.reapable[path] = struct{}{}
 		return true
 	})
@@ -254,7 +254,7 @@ func checkTree(t testing.TB, tree *Tree) {
 		switch z.Kind {
 		case wire.Ephemeral:
 			want.counts.Ephemerals++
-			mine[wire.SessionID(z.Owner)] = append(mine[wire.SessionID(z.Owner)], path)
+			mine[wire.SessionID(z.OwnerOrTTL)] = append(mine[wire.SessionID(z.OwnerOrTTL)], path)
 			if children > 0 {
 				t.Errorf("the ephemeral %s has children", path)
 			}

@@ -12,7 +12,7 @@ const nodeCost = 80
 // (schema.FlagMemoryFull), it refuses net growth. The error is SystemError, because some clients disconnect on codes
 // that they do not know, such as QuotaExceeded.
 func (e *evaluation) grow(bytes int) wire.ErrorCode {
-	if e.grown += bytes; e.grown > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
+	if e.grownBytes += bytes; e.grownBytes > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
 		return wire.SystemError
 	}
 	return wire.OK

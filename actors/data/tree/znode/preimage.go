@@ -31,9 +31,9 @@ type oldNode struct {
 // MissedEvent is a watch event that a partly applied record has already fired. At is its position among the record's
 // events, from 1; 0 means no event.
 type MissedEvent struct {
-	At   int32
-	Type wire.EventType
-	ACL  *[]wire.ACL
+	Position int32
+	Type     wire.EventType
+	ACL      *[]wire.ACL
 }
 
 // childChanges tracks how the record has changed a znode's children so far.
@@ -58,14 +58,14 @@ func (t *Tree) savePreImage(c *Change) {
 	b := t.preImage
 	if _, ok := b.nodes[c.Path]; !ok {
 		w := oldNode{}
-		if c.Kind == Remove {
+		if c.Kind == ChangeDelete {
 			w.z = c.Node
 		} else if n := t.find(c.Path); n != 0 {
 			w.z, w.children = t.value(n), int32(t.nodes.NumChildren(n))
 		}
 		b.nodes[c.Path] = w
 	}
-	if c.Kind != ChangeInsert && c.Kind != Remove {
+	if c.Kind != ChangeCreate && c.Kind != ChangeDelete {
 		return
 	}
 	parent, name := wire.SplitPath(c.Path)
@@ -74,7 +74,7 @@ func (t *Tree) savePreImage(c *Change) {
 		l = new(childChanges)
 		b.lists[parent] = l
 	}
-	if c.Kind == Remove {
+	if c.Kind == ChangeDelete {
 		l.removed = append(l.removed, name)
 		return
 	}
@@ -89,10 +89,10 @@ func (b *preImage) recordEvent(e *Event) {
 	b.fired++
 	w := b.nodes[e.Path]
 	known := w
-	if w.data.At == 0 && e.Type != wire.EventNodeChildrenChanged {
+	if w.data.Position == 0 && e.Type != wire.EventNodeChildrenChanged {
 		w.data = MissedEvent{b.fired, e.Type, e.ACL}
 	}
-	if w.child.At == 0 && (e.Type == wire.EventNodeChildrenChanged || e.Type == wire.EventNodeDeleted) {
+	if w.child.Position == 0 && (e.Type == wire.EventNodeChildrenChanged || e.Type == wire.EventNodeDeleted) {
 		w.child = MissedEvent{b.fired, e.Type, e.ACL}
 	}
 	if w != known {
@@ -110,7 +110,7 @@ func (t *Tree) MissedEvent(path string, children bool) (p MissedEvent, missed bo
 	if p = w.data; children {
 		p = w.child
 	}
-	return p, p.At > 0
+	return p, p.Position > 0
 }
 
 // children returns the names of a znode's children as they were before the record. ok is false if the record has not
@@ -162,7 +162,7 @@ func (l *childChanges) list(b *preImage, t *Tree, path string) {
 func (b *preImage) ephemerals(id wire.SessionID, paths []string) []string {
 	paths = slices.DeleteFunc(paths, func(p string) bool { _, changed := b.nodes[p]; return changed })
 	for p, w := range b.nodes {
-		if w.z != nil && w.z.Kind == wire.Ephemeral && w.z.Owner == int64(id) {
+		if w.z != nil && w.z.Kind == wire.Ephemeral && w.z.OwnerOrTTL == int64(id) {
 			paths = append(paths, p)
 		}
 	}
@@ -170,31 +170,31 @@ func (b *preImage) ephemerals(id wire.SessionID, paths []string) []string {
 	return paths
 }
 
-// performSaving applies one change of a large record, after saving the znode's old value for concurrent readers.
-func (t *Tree) performSaving(c *Change, tell func(*Event)) {
+// applyWithPreImage applies one change of a large record, after saving the znode's old value for concurrent readers.
+func (t *Tree) applyWithPreImage(c *Change, onEvent func(*Event)) {
 	t.savePreImage(c)
 	var buf [2]Event
 	for _, e := range t.perform(c, buf[:0]) {
 		t.preImage.recordEvent(&e)
-		tell(&e)
+		onEvent(&e)
 	}
 }
 
 // ApplyTxnIncrementally is like ApplyTxn, for a Txn with many changes. It calls pause between changes, and passes each
 // watch event to the last argument. Until it returns, readers see the tree as it was before the record.
-func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, tell func(*Event)) {
+func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, onEvent func(*Event)) {
 	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {
-		t.performSaving(&txn.Changes[i], tell)
+		t.applyWithPreImage(&txn.Changes[i], onEvent)
 		pause(1)
 	}
 	for _, path := range txn.DeferredRemovals {
 		parentPath, _ := wire.SplitPath(path)
 		if parent := t.nodes.Value(t.find(parentPath)); parent.Pzxid != r.Zxid {
 			parent.Pzxid = r.Zxid
-			t.performSaving(&Change{ChangePut, parentPath, &parent}, tell)
+			t.applyWithPreImage(&Change{ChangeMetadata, parentPath, &parent}, onEvent)
 		}
-		t.performSaving(&Change{Remove, path, t.value(t.find(path))}, tell)
+		t.applyWithPreImage(&Change{ChangeDelete, path, t.value(t.find(path))}, onEvent)
 		pause(1)
 	}
 	t.preImage = nil

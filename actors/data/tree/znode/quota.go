@@ -69,7 +69,7 @@ func (e *evaluation) checkQuota(path string, bytes, count int64) wire.ErrorCode 
 		return wire.MarshallingError
 	case count > 0 && limit.countHard > -1 && used.count+count > limit.countHard,
 		bytes != 0 && limit.bytesHard > -1 && used.bytes+bytes > limit.bytesHard:
-		e.refused = path
+		e.overQuotaPath = path
 		return wire.QuotaExceeded
 	}
 	return wire.OK
@@ -94,7 +94,7 @@ func (e *evaluation) countQuota(quota string, bytes, count int64) {
 	used.bytes += bytes
 	next := *stats
 	next.Data = used.encode()
-	e.emit(Change{ChangePut, path, &next}, children)
+	e.emit(Change{ChangeMetadata, path, &next}, children)
 }
 
 // fillStats initializes a new zookeeper_stats znode with the current usage of its quota's path, replacing the data that

@@ -206,7 +206,7 @@ func TestRandom_DigestChangesWithEveryField(t *testing.T) {
 		"pzxid": func(z *schema.Znode) { z.Pzxid++ }, "ctime": func(z *schema.Znode) { z.Ctime++ },
 		"mtime": func(z *schema.Znode) { z.Mtime++ }, "version": func(z *schema.Znode) { z.Version++ },
 		"aversion": func(z *schema.Znode) { z.Aversion++ }, "creates": func(z *schema.Znode) { z.ChildrenCreated++ },
-		"kind": func(z *schema.Znode) { z.Kind++ }, "owner": func(z *schema.Znode) { z.Owner++ },
+		"kind": func(z *schema.Znode) { z.Kind++ }, "owner": func(z *schema.Znode) { z.OwnerOrTTL++ },
 	}
 	if fields := reflect.TypeFor[schema.Znode]().NumField(); fields != len(changes)-2 {
 		t.Errorf("a znode has %d fields, but this test changes %d; want every field covered", fields, len(changes)-2)
@@ -423,12 +423,12 @@ func TestExpiringNodes_AreContainersAndTTLNodes(t *testing.T) {
 	w := newFixture(t)
 	w.ok(createKind(wire.OpCreateContainer, "/c"), createTTL("/t", wire.ModeTTL, 9), create("/plain"), create("/c/x"))
 	got := map[string]int{}
-	w.tree.EachExpiringNode(func(path string, z *schema.Znode, children int) bool { got[path] = children; return true })
+	w.tree.EachContainerOrTTLNode(func(path string, z *schema.Znode, children int) bool { got[path] = children; return true })
 	if len(got) != 2 || got["/c"] != 1 || got["/t"] != 0 {
 		t.Errorf("children by path = %v, want /c: 1 and /t: 0", got)
 	}
 	n := 0
-	w.tree.EachExpiringNode(func(string, *schema.Znode, int) bool { n++; return false })
+	w.tree.EachContainerOrTTLNode(func(string, *schema.Znode, int) bool { n++; return false })
 	if n != 1 {
 		t.Errorf("visited %d nodes, want 1 because the callback returned false", n)
 	}

@@ -12,8 +12,8 @@ import (
 // Invariant: the table changes only by applying records, so it is equal on all servers at the same zxid, and the tree's
 // digest includes every entry.
 type sessions struct {
-	table map[wire.SessionID]session
-	odd   map[wire.SessionID][]byte // passwords whose length is not passwordLength
+	table              map[wire.SessionID]session
+	oddLengthPasswords map[wire.SessionID][]byte // passwords whose length is not passwordLength
 }
 
 type session struct {
@@ -41,7 +41,7 @@ func (s *sessions) get(id wire.SessionID) (schema.Session, bool) {
 
 func (s *sessions) value(id wire.SessionID, e *session) schema.Session {
 	if e.odd {
-		return schema.Session{Timeout: e.timeout, Password: s.odd[id]}
+		return schema.Session{Timeout: e.timeout, Password: s.oddLengthPasswords[id]}
 	}
 	return schema.Session{Timeout: e.timeout, Password: append([]byte(nil), e.password[:]...)}
 }
@@ -49,18 +49,18 @@ func (s *sessions) value(id wire.SessionID, e *session) schema.Session {
 // put adds a session that is not in the table.
 func (s *sessions) put(id wire.SessionID, v *schema.Session) {
 	if s.table == nil {
-		s.table, s.odd = make(map[wire.SessionID]session), make(map[wire.SessionID][]byte)
+		s.table, s.oddLengthPasswords = make(map[wire.SessionID]session), make(map[wire.SessionID][]byte)
 	}
 	e := session{timeout: v.Timeout, odd: len(v.Password) != passwordLength}
 	if copy(e.password[:], v.Password); e.odd {
-		s.odd[id] = v.Password
+		s.oddLengthPasswords[id] = v.Password
 	}
 	s.table[id] = e
 }
 
 func (s *sessions) remove(id wire.SessionID) {
 	delete(s.table, id)
-	delete(s.odd, id)
+	delete(s.oddLengthPasswords, id)
 }
 
 // all iterates over all sessions, in no order.

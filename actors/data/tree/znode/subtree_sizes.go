@@ -2,25 +2,25 @@ package znode
 
 import "troupe/actors/data/tree/slab"
 
-// Size is the number of znodes in a subtree and the length of their names and data.
-type Size struct {
+// SubtreeSize is the number of znodes in a subtree and the length of their names and data.
+type SubtreeSize struct {
 	Nodes int
 	Bytes int64 // total length of the znodes' names and data
 }
 
 // SubtreeSizes sums the sizes of up to limit znodes by parent path. To page through the tree, pass 0 as from, and then
 // each returned next until it is 0. Sums are approximate if the tree changes between calls.
-func (t *Tree) SubtreeSizes(from uint32, limit int) (by map[string]Size, next uint32) {
-	dirs := make(map[uint32]Size)
+func (t *Tree) SubtreeSizes(from uint32, limit int) (byParent map[string]SubtreeSize, next uint32) {
+	dirs := make(map[uint32]SubtreeSize)
 	next = uint32(t.nodes.VisitSizes(slab.NodeID(from), limit, func(dir uint32, bytes int) {
 		s := dirs[dir]
 		s.Nodes++
 		s.Bytes += int64(bytes)
 		dirs[dir] = s
 	}))
-	by = make(map[string]Size, len(dirs))
+	byParent = make(map[string]SubtreeSize, len(dirs))
 	for dir, s := range dirs {
-		by[t.nodes.DirPath(dir)] = s
+		byParent[t.nodes.DirPath(dir)] = s
 	}
-	return by, next
+	return byParent, next
 }

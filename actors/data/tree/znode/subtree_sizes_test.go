@@ -19,20 +19,20 @@ func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 		}
 	}
 	tree := l.Tree(1, 1)
-	sum, pieces := map[string]Size{}, 0
+	sum, pieces := map[string]SubtreeSize{}, 0
 	for from := uint32(0); pieces == 0 || from != 0; pieces++ {
-		var by map[string]Size
+		var by map[string]SubtreeSize
 		by, from = tree.SubtreeSizes(from, 50)
 		n := 0
 		for path, s := range by {
-			sum[path] = Size{sum[path].Nodes + s.Nodes, sum[path].Bytes + s.Bytes}
+			sum[path] = SubtreeSize{sum[path].Nodes + s.Nodes, sum[path].Bytes + s.Bytes}
 			n += s.Nodes
 		}
 		if n > 50 {
 			t.Errorf("one call returned %d nodes, want at most 50", n)
 		}
 	}
-	want := map[string]Size{"": {1, 0}, "/": {4, 3*2 + 9}, "/zookeeper": {2, 5 + 6}, "/d0": {100, 300}, "/d1": {100, 1300}, "/d2": {100, 2300}}
+	want := map[string]SubtreeSize{"": {1, 0}, "/": {4, 3*2 + 9}, "/zookeeper": {2, 5 + 6}, "/d0": {100, 300}, "/d1": {100, 1300}, "/d2": {100, 2300}}
 	if fmt.Sprint(sum) != fmt.Sprint(want) || pieces != (tree.Counts().Nodes+49)/50 {
 		t.Errorf("%v after %d calls, want %v", sum, pieces, want)
 	}

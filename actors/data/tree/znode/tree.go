@@ -113,7 +113,7 @@ func (t *Tree) Lookup(path string) (z *schema.Znode, children int) {
 
 // Read is like Lookup, but stores the value in z, which saves an allocation. It returns false if the
 // node does not exist.
-func (t *Tree) Read(path string, z *schema.Znode) (children int, there bool) {
+func (t *Tree) Read(path string, z *schema.Znode) (children int, exists bool) {
 	if t.preImage != nil {
 		if w, ok := t.preImage.nodes[normalizeRoot(path)]; ok {
 			if w.z != nil {
@@ -214,10 +214,10 @@ func (t *Tree) ownedBy(id wire.SessionID) []string {
 // ownedIncrementally lists the paths of a session's ephemerals, sorted. It calls pause regularly so that reads can be
 // served.
 func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
-	const quick = 16 // loop iterations that cost about as much as one znode change
+	const stepsPerWorkUnit = 16 // loop iterations that cost about as much as one znode change
 	owner, steps := slab.SessionOwner(id), 0
 	step := func() {
-		if steps++; steps%quick == 0 {
+		if steps++; steps%stepsPerWorkUnit == 0 {
 			pause(1)
 		}
 	}
@@ -238,9 +238,9 @@ func (t *Tree) EphemeralsUnder(id wire.SessionID, prefix string) []string {
 	return slices.DeleteFunc(t.Ephemerals(id), func(p string) bool { return !strings.HasPrefix(p, prefix) })
 }
 
-// EachExpiringNode calls f for each container and TTL node, in no order, until f returns false.
-func (t *Tree) EachExpiringNode(f func(path string, z *schema.Znode, children int) bool) {
-	for n := range t.nodes.OwnedNodes(slab.ExpiringOwner) {
+// EachContainerOrTTLNode calls f for each container and TTL node, in no order, until f returns false.
+func (t *Tree) EachContainerOrTTLNode(f func(path string, z *schema.Znode, children int) bool) {
+	for n := range t.nodes.OwnedNodes(slab.ContainerAndTTLOwner) {
 		if !f(t.nodes.Path(n), t.value(n), t.nodes.NumChildren(n)) {
 			return
 		}

@@ -27,7 +27,7 @@ import (
 //	to the client's choice  with nothing: authentication is complete
 type acceptor struct {
 	service *Service
-	web     bool // the ticket came by HTTP (SPNEGO), not by SASL
+	viaHTTP bool // the ticket came by HTTP (SPNEGO), not by SASL
 	state   int
 	user    string
 	context context
@@ -83,7 +83,7 @@ func (a *acceptor) onTicket(token []byte) (sasl.StepResult, error) {
 	if !asksForProof(req) {
 		return a.offer()
 	}
-	proof, err := a.prove(req)
+	proof, err := a.newAPRep(req)
 	a.state = emptyNext
 	return sasl.StepResult{Token: proof}, err
 }
@@ -98,7 +98,7 @@ func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 	if err := req.Unmarshal(body); err != nil {
 		return nil, fmt.Errorf("%w: %v", sasl.ErrMalformed, err)
 	}
-	if a.user, err = a.service.verify(&req, a.web); err != nil {
+	if a.user, err = a.service.verify(&req, a.viaHTTP); err != nil {
 		return nil, err
 	}
 	proved := &req.Authenticator
@@ -124,8 +124,8 @@ func asksForProof(req *messages.APReq) bool {
 	return flagged || types.IsFlagSet(&req.APOptions, mutualOption)
 }
 
-// prove returns the AP-REP token for mutual authentication.
-func (a *acceptor) prove(req *messages.APReq) ([]byte, error) {
+// newAPRep returns the AP-REP token for mutual authentication.
+func (a *acceptor) newAPRep(req *messages.APReq) ([]byte, error) {
 	a.context.sent = uint64(rand.Uint32() >> 2)
 	part, err := asn1.Marshal(messages.EncAPRepPart{CTime: req.Authenticator.CTime.UTC(), Cusec: req.Authenticator.Cusec,
 		SequenceNumber: int64(a.context.sent)})

@@ -36,7 +36,7 @@ func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 	switch i.state {
 	case nothingNext:
 		i.state = offerNext
-		next, err = i.show()
+		next, err = i.newAPReq()
 		return next, false, err
 	case offerNext:
 		offer, err := i.context.unwrap(token)
@@ -53,8 +53,8 @@ func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 	return nil, true, nil
 }
 
-// show returns the AP-REQ token that presents the Kerberos ticket to the server.
-func (i *initiator) show() ([]byte, error) {
+// newAPReq returns the AP-REQ token that presents the Kerberos ticket to the server.
+func (i *initiator) newAPReq() ([]byte, error) {
 	proof, err := types.NewAuthenticator(i.realm, i.client)
 	if err != nil {
 		return nil, err

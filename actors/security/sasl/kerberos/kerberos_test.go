@@ -49,8 +49,8 @@ func keyFile(t *testing.T, principals ...string) (string, *keytab.Keytab) {
 	return path, keys
 }
 
-// visitor returns a client with a ticket that was issued at a given time.
-func visitor(t *testing.T, keys *keytab.Keytab, to string, kind int32, at time.Time) *initiator {
+// clientWithTicket returns a client with a ticket that was issued at a given time.
+func clientWithTicket(t *testing.T, keys *keytab.Keytab, to string, kind int32, at time.Time) *initiator {
 	t.Helper()
 	client := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "alice")
 	ticket, key, err := messages.NewTicket(client, realm, types.NewPrincipalName(nametype.KRB_NT_SRV_INST, to), realm,
@@ -97,13 +97,13 @@ func TestLogin_AcceptsOnlyValidTickets(t *testing.T) {
 		client *initiator
 		want   string // part of the expected error; "" if authentication succeeds
 	}{
-		{"AES and SHA-1", visitor(t, keys, service, aes, now), ""},
-		{"AES and SHA-2", visitor(t, keys, service, sha2, now), ""},
-		{"RC4", visitor(t, keys, service, etypeID.RC4_HMAC, now), "RC4"},
-		{"another service of the keytab", visitor(t, keys, "other/localhost", aes, now), "this server is zookeeper/localhost"},
-		{"another key", visitor(t, wrong, service, aes, now), "bad ticket"},
-		{"an old ticket", visitor(t, keys, service, aes, now.Add(-2*time.Hour)), "expired"},
-		{"a ticket of the future", visitor(t, keys, service, aes, now.Add(time.Hour)), "not yet valid"},
+		{"AES and SHA-1", clientWithTicket(t, keys, service, aes, now), ""},
+		{"AES and SHA-2", clientWithTicket(t, keys, service, sha2, now), ""},
+		{"RC4", clientWithTicket(t, keys, service, etypeID.RC4_HMAC, now), "RC4"},
+		{"another service of the keytab", clientWithTicket(t, keys, "other/localhost", aes, now), "this server is zookeeper/localhost"},
+		{"another key", clientWithTicket(t, wrong, service, aes, now), "bad ticket"},
+		{"an old ticket", clientWithTicket(t, keys, service, aes, now.Add(-2*time.Hour)), "expired"},
+		{"a ticket of the future", clientWithTicket(t, keys, service, aes, now.Add(time.Hour)), "not yet valid"},
 	} {
 		user, err := login(c.client, s.NewSASLServer())
 		if c.want == "" && (err != nil || user != "alice") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
@@ -116,7 +116,7 @@ func TestLogin_AcceptsOnlyValidTickets(t *testing.T) {
 func TestLogin_RejectsReplayedToken(t *testing.T) {
 	path, keys := keyFile(t, service)
 	s := open(t, path)
-	token, _, err := visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()).Step(nil)
+	token, _, err := clientWithTicket(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()).Step(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func TestLogin_ReloadsChangedKeytab(t *testing.T) {
 	if err := errors.Join(os.WriteFile(newer, data, 0o600), os.Chtimes(newer, time.Time{}, time.Now().Add(time.Minute)), os.Rename(newer, path)); err != nil {
 		t.Fatal(err)
 	}
-	if user, err := login(visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()), s.NewSASLServer()); err != nil || user != "alice" {
+	if user, err := login(clientWithTicket(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()), s.NewSASLServer()); err != nil || user != "alice" {
 		t.Errorf("user = %q (%v), want alice", user, err)
 	}
 }
@@ -200,7 +200,7 @@ func FuzzAcceptor(f *testing.F) {
 // do.
 func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 	path, keys := keyFile(t, service)
-	client := visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC())
+	client := clientWithTicket(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC())
 	token, _, err := client.Step(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -257,7 +257,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 	s := open(t, path)
 	const aes = etypeID.AES256_CTS_HMAC_SHA1_96
 	ticket := func(to string) []byte {
-		token, _, err := visitor(t, keys, to, aes, time.Now().UTC()).Step(nil)
+		token, _, err := clientWithTicket(t, keys, to, aes, time.Now().UTC()).Step(nil)
 		if err != nil {
 			t.Fatal(err)
 		}

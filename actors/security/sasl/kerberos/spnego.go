@@ -26,13 +26,13 @@ func (s *Service) Negotiate(token []byte) (user string, answer []byte, err error
 	if wrapped {
 		token = offered.NegTokenInit.MechTokenBytes
 	}
-	a := &acceptor{service: s, web: true}
+	a := &acceptor{service: s, viaHTTP: true}
 	req, err := a.accept(token)
 	if err != nil {
 		return "", nil, err
 	}
 	if wrapped && asksForProof(req) {
-		proof, err := a.prove(req)
+		proof, err := a.newAPRep(req)
 		if err != nil {
 			return "", nil, err
 		}

@@ -31,8 +31,8 @@ type Bucket struct {
 
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
 
-// ErrPrecondition means that a conditional request failed because the object's ETag or existence was not as expected.
-var ErrPrecondition = errors.New("the object was changed by another writer")
+// ErrPreconditionFailed means that a conditional request failed because the object's ETag or existence was not as expected.
+var ErrPreconditionFailed = errors.New("the object was changed by another writer")
 
 // failure converts an error of the MinIO client to an *fs.PathError whose text has no credentials.
 func (b *Bucket) failure(op, name string, err error) error {
@@ -43,7 +43,7 @@ func (b *Bucket) failure(op, name string, err error) error {
 	case answer.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
 	case answer.StatusCode == http.StatusPreconditionFailed, answer.Code == "ConditionalRequestConflict":
-		err = ErrPrecondition
+		err = ErrPreconditionFailed
 	case errors.Is(err, context.Canceled):
 		err = context.Canceled
 	case answer.Code != "":
@@ -175,7 +175,7 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 }
 
 // CompareAndSwap replaces an object if its ETag equals etag or, if etag is "", creates it if it does not exist. It
-// returns the new ETag. After any error, even ErrPrecondition, the write may have succeeded, because a request whose
+// returns the new ETag. After any error, even ErrPreconditionFailed, the write may have succeeded, because a request whose
 // response was lost is retried.
 func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error) {
 	var o minio.PutObjectOptions
@@ -196,7 +196,7 @@ func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error 
 	for _, etag := range []string{"", strings.Repeat("0", 32)} {
 		if _, err := b.CompareAndSwap(ctx, name, content, etag); err == nil {
 			return fmt.Errorf("the store of %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups could damage each other: upgrade it, or back up to a directory", b)
-		} else if !errors.Is(err, ErrPrecondition) {
+		} else if !errors.Is(err, ErrPreconditionFailed) {
 			return err
 		}
 	}

@@ -36,8 +36,8 @@ const (
 
 // Options enable S3 client features that are off by default for security.
 type Options struct {
-	AllowHTTP        bool // allow a remote endpoint without TLS
-	InstanceMetadata bool // allow credentials from EC2's instance metadata service
+	AllowHTTP             bool // allow a remote endpoint without TLS
+	AllowInstanceMetadata bool // allow credentials from EC2's instance metadata service
 }
 
 // IsURL reports whether a location starts with s3://.
@@ -65,7 +65,7 @@ func Open(location string, o Options) (*Bucket, error) {
 		return nil, err
 	}
 	b := &Bucket{name: name}
-	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: credentials.New(recorded{provider, b}), Secure: endpoint.Scheme == "https",
+	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: credentials.New(recordingProvider{provider, b}), Secure: endpoint.Scheme == "https",
 		Region: region, Transport: transport, MaxRetries: maxAttempts})
 	if err != nil {
 		return nil, fmt.Errorf("the S3 endpoint: %w", err)
@@ -161,7 +161,7 @@ func credentialsOf(o Options, transport *http.Transport) (credentials.Provider, 
 		return sharedFile{&credentials.FileAWSCredentials{Filename: file}}, nil
 	case env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
 		return &credentials.IAM{Client: &http.Client{Transport: direct}}, nil
-	case o.InstanceMetadata:
+	case o.AllowInstanceMetadata:
 		return &credentials.IAM{Endpoint: strings.TrimRight(env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), Client: &http.Client{Transport: direct}}, nil
 	}
 	return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
@@ -182,15 +182,15 @@ func (f sharedFile) RetrieveWithCredContext(c *credentials.CredContext) (credent
 	return v, err
 }
 
-// recorded is a credentials provider that remembers the latest credentials in its Bucket, so that they can be redacted
+// recordingProvider is a credentials provider that remembers the latest credentials in its Bucket, so that they can be redacted
 // from error messages.
-type recorded struct {
+type recordingProvider struct {
 	credentials.Provider
 	bucket *Bucket
 }
 
 // RetrieveWithCredContext implements credentials.Provider.
-func (r recorded) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
+func (r recordingProvider) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	v, err := r.Provider.RetrieveWithCredContext(c)
 	if err != nil {
 		return v, fmt.Errorf("get credentials: %w", err)

@@ -74,7 +74,7 @@ func TestCredentials_UseOneAWSProviderAndAreRedactedFromErrors(t *testing.T) {
 			for name, value := range c.env {
 				t.Setenv(name, value)
 			}
-			b, err := Open("s3://bucket/prefix", Options{InstanceMetadata: c.metadata})
+			b, err := Open("s3://bucket/prefix", Options{AllowInstanceMetadata: c.metadata})
 			if err == nil {
 				_, _, err = b.Get(t.Context(), "object")
 			}

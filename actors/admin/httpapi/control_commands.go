@@ -1,0 +1,92 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"time"
+
+	"troupe/actors/admin/monitor"
+	"troupe/wire/peermsg"
+)
+
+// maxBody is the maximum size of a request body.
+const maxBody = 4 << 10
+
+// shedOperation is the audit log's name for shed_connections, in camel case like setData.
+const shedOperation = "shedConnections"
+
+// shedConnections closes a share of the client connections, to rebalance load after a server was down. The name and the
+// fields are those of Apache ZooKeeper 3.10.
+func (s *commandService) shedConnections(q *query, o *object) {
+	var body struct{ Percentage *float64 }
+	text, err := io.ReadAll(io.LimitReader(q.Body, maxBody))
+	if err == nil {
+		err = json.Unmarshal(text, &body)
+	}
+	switch {
+	case err != nil:
+		q.fail(o, http.StatusBadRequest, "Invalid JSON or failed to read request body: "+err.Error())
+	case body.Percentage == nil:
+		q.fail(o, http.StatusBadRequest, "Missing required field: percentage")
+	case *body.Percentage < 0 || *body.Percentage > 100:
+		q.fail(o, http.StatusBadRequest, "Percentage must be between 0 and 100")
+	default:
+		percent := int(*body.Percentage)
+		n := s.o.ShedConnections(percent)
+		s.audit(q.Request, q.caller, shedOperation, false)
+		s.o.Log.Info().Str("code", "connections_shed").Int("connections", n).Int("percentage", percent).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("shedding client connections at an operator's request")
+		o.put("connections_shed", n)
+		o.put("percentage_requested", percent)
+	}
+}
+
+// handover makes this server, the leader, transfer leadership to any other voter.
+func (s *commandService) handover(q *query, o *object) {
+	f := s.o.Info
+	switch {
+	case f.Mode() != monitor.ModeLeader:
+		q.fail(o, http.StatusConflict, "this server is not the leader")
+	case f.Metrics.Ensemble.SyncedFollowers.Load() == 0:
+		q.fail(o, http.StatusConflict, "no other server is up to date")
+	default:
+		s.audit(q.Request, q.caller, "handover", false)
+		s.o.Log.Info().Str("code", "step_down_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("stepping down as leader at an operator's request")
+		s.o.StepDown()
+	}
+}
+
+// membershipTimeout is how long the leader may take to respond to a membership request.
+const membershipTimeout = 10 * time.Second
+
+// requestMembership asks the leader to remove this server (leave), or to pause or resume automatic membership changes
+// (hold, resume). The HTTP client repeats the command until the response field "done" is true.
+func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query, o *object) {
+	why, err := s.o.RequestMembership(w, membershipTimeout)
+	if err != nil {
+		q.fail(o, http.StatusConflict, err.Error())
+		return
+	}
+	if why == "" {
+		s.audit(q.Request, q.caller, string(w), false)
+		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("operator's membership request applied")
+	}
+	o.put("done", why == "")
+	o.put("why", why)
+}
+
+// reload reloads the configuration file, as SIGHUP does, and responds with the keys that have changed and those that
+// need a restart.
+func (s *commandService) reload(q *query, o *object) {
+	if s.o.ReloadConfig == nil {
+		q.fail(o, http.StatusConflict, "this server has no configuration file")
+		return
+	}
+	changed, needRestart, err := s.o.ReloadConfig()
+	if s.audit(q.Request, q.caller, "reload", err != nil); err != nil {
+		q.fail(o, http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
+		return
+	}
+	o.put("changed", changed)
+	o.put("need_restart", needRestart)
+}

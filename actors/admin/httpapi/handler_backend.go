@@ -1,0 +1,25 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"troupe/actors/admin/httpapi/overload"
+)
+
+// backend holds what all admin HTTP handlers share: access to the ZooKeeper server, and the overload-protected HTTP
+// server.
+type backend struct {
+	o     Options
+	tree  *treeStatsFetcher
+	front *overload.Server
+}
+
+func newBackend(o Options) *backend {
+	maxFiles := func() uint64 { return o.Info.Host().MaxOpenFiles }
+	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), front: overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)}
+}
+
+// serve runs a handler in a worker pool, and sends its response. Requests with the same key may share one response.
+func (s *backend) serve(w http.ResponseWriter, r *http.Request, by *overload.WorkerPool, key string, h http.HandlerFunc) {
+	s.front.ServeInPool(w, r, maxBody, by, key, h)
+}

@@ -1,0 +1,105 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"troupe/actors/admin/access"
+	"troupe/actors/admin/monitor"
+	"troupe/actors/admission"
+	"troupe/wire"
+)
+
+// Placeholder rows for users and paths that the caller may not see.
+const (
+	hiddenUsers = "(hidden users)"
+	hiddenPaths = "(hidden)"
+)
+
+const endSessionOperation = "endSession"
+
+// clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit". If the server
+// has not started or the parameter is invalid, it puts an error into the response and returns nil.
+func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c monitor.ClientControl, limit int) {
+	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
+	switch c = s.o.Info.ClientControl(); {
+	case err != nil || limit < 1:
+		q.fail(o, http.StatusBadRequest, "limit must be a positive number")
+	case c == nil:
+		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
+	default:
+		return c, limit
+	}
+	return nil, 0
+}
+
+// canSeeUserNames reports whether the caller may see clients' user names. That requires RightControl, as ending a session
+// does.
+func (s *commandService) canSeeUserNames(q *query) bool {
+	return s.rules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
+}
+
+func isAddress(client string) bool {
+	_, err := netip.ParseAddr(client)
+	return err == nil
+}
+
+// sessions lists the sessions that are connected to this server, the busiest first.
+func (s *commandService) sessions(q *query, o *object) {
+	c, limit := s.clientControl(q, o, 10_000)
+	if c == nil {
+		return
+	}
+	all, named := c.Admission().Sessions(), s.canSeeUserNames(q)
+	for i := range all {
+		if u := &all[i]; !named && len(u.Users) > 0 {
+			if u.Users = []string{hiddenUsers}; !isAddress(u.Client) {
+				u.Client = hiddenUsers
+			}
+		}
+	}
+	if wanted := q.URL.Query().Get("client"); wanted != "" {
+		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(wanted) })
+	}
+	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
+	o.put("total", len(all))
+	o.put("sessions", all[:min(limit, len(all))])
+}
+
+// parseSession parses a session id in hexadecimal with 0x, as logs show it, or in decimal, as JSON does.
+func parseSession(text string) (wire.SessionID, bool) {
+	if digits, hex := strings.CutPrefix(strings.ToLower(text), "0x"); hex {
+		id, err := strconv.ParseUint(digits, 16, 64)
+		return wire.SessionID(id), err == nil && id != 0
+	}
+	id, err := strconv.ParseInt(text, 10, 64)
+	return wire.SessionID(id), err == nil && id != 0
+}
+
+// endSession expires a session of the ensemble.
+func (s *commandService) endSession(q *query, o *object) {
+	id, ok := parseSession(q.URL.Query().Get("session"))
+	if !ok {
+		q.fail(o, http.StatusBadRequest, "want the parameter session, as in session=0x100000a3c41f0007")
+		return
+	}
+	c, _ := s.clientControl(q, o, 1)
+	if c == nil {
+		return
+	}
+	found, err := c.EndSession(id, treeTimeout)
+	s.audit(q.Request, q.caller, endSessionOperation, !found || err != nil)
+	switch {
+	case err != nil:
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+	case !found:
+		q.fail(o, http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
+	default:
+		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
+		o.put("session", id.String())
+	}
+}

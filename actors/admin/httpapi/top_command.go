@@ -1,0 +1,127 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	"troupe/actors/admin/monitor"
+	"troupe/actors/admission"
+	"troupe/cluster/health"
+	"troupe/wire"
+)
+
+const (
+	peerUsageTimeout = 2 * time.Second
+	// peerUsageTTL is how long the load statistics of other members are cached. Members update their rates at this
+	// interval.
+	peerUsageTTL = time.Second
+)
+
+// memberUsage holds one member's load statistics for the admin command "top". The JSON names are part of the admin API.
+type memberUsage struct {
+	ID    wire.ServerID `json:"id"`
+	Error string        `json:"error,omitempty"` // why the member is not included
+	usage admission.Usage
+}
+
+// peerUsage caches the other members' load statistics, so that HTTP clients cannot flood those members through this
+// server.
+type peerUsage struct {
+	mu      sync.Mutex
+	at      time.Time
+	members []memberUsage
+}
+
+// get returns the load statistics of each member, and fetches them if the cache is stale. This server's own entry is
+// empty. The caller must not modify the result.
+func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.at) < peerUsageTTL {
+		return p.members
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), peerUsageTimeout)
+	defer cancel()
+	members := make([]memberUsage, len(r.Members))
+	var all sync.WaitGroup
+	for i, m := range r.Members {
+		if members[i].ID = m.ID; m.ID != r.ReportedBy && !r.Standalone {
+			all.Go(func() {
+				var err error
+				if members[i].usage, err = c.PeerUsage(ctx, m.ID); err != nil {
+					members[i].Error = err.Error()
+				}
+			})
+		}
+	}
+	all.Wait()
+	p.at, p.members = time.Now(), members
+	return members
+}
+
+// top lists the clients and the paths with the most load in the ensemble or, with scope=server, on this server.
+func (s *commandService) top(q *query, o *object) {
+	c, limit := s.clientControl(q, o, 20)
+	if c == nil {
+		return
+	}
+	var members []memberUsage
+	switch r := s.o.Info.Health(q.tree); q.URL.Query().Get("scope") {
+	case "", "ensemble":
+		members = s.peerUsage.get(c, r)
+	case "server":
+		members = []memberUsage{{ID: r.ReportedBy}}
+	default:
+		q.fail(o, http.StatusBadRequest, "scope must be ensemble or server")
+		return
+	}
+	clients, paths := c.Admission().Clients(), c.Admission().Paths()
+	for _, m := range members {
+		clients, paths = append(clients, m.usage.Clients...), append(paths, m.usage.Paths...)
+	}
+	paths, err := s.topPaths(q, c, paths, limit)
+	if err != nil {
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	if !s.canSeeUserNames(q) {
+		for i := range clients {
+			if !isAddress(clients[i].Client) {
+				clients[i].Client = hiddenUsers
+			}
+		}
+	}
+	o.put("servers", members)
+	o.put("clients", admission.TopClients(clients, limit))
+	o.put("paths", paths)
+}
+
+// topPaths merges the members' per-path load with this server's watch counts, and returns the busiest paths. Paths that
+// ACLs hide from the caller are summed into one row. All servers have the same ACLs, so this server can check them all.
+func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
+	names := make([]string, len(rows))
+	for i := range rows {
+		names[i] = rows[i].Path
+	}
+	sample, err := c.SampleWatches(names, treeTimeout)
+	if err != nil {
+		return nil, err
+	}
+	for path, n := range sample.Watches {
+		rows = append(rows, admission.PathUsage{Path: path, Watches: float64(n)})
+	}
+	rules, table, hidden := s.rules(q.tree, ""), admission.PathUsageTable{}, admission.PathUsage{Path: hiddenPaths}
+	for _, u := range rows {
+		if rules.CanSeePath(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.HasPrivateZnodes) {
+			table.Add(u)
+		} else {
+			hidden.Add(u)
+		}
+	}
+	if table.CollapseToMaxRows(limit); hidden.Requests > 0 || hidden.Watches > 0 {
+		table.Add(hidden)
+	}
+	return table.Rows(), nil
+}

@@ -1,0 +1,166 @@
+package admission
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"troupe/cluster/fair"
+	"troupe/wire"
+)
+
+const (
+	maxPaths         = 1024 // maximum number of rows in the table
+	maxPathLength    = 512  // a longer path is attributed to an ancestor
+	samplesPerSecond = 1000 // under load, only a random sample of about this size is recorded
+)
+
+// PathUsage is the load on a path. If Subtree is set, it is the load on all paths below Path that have no row of their
+// own. The JSON names are part of the admin API.
+type PathUsage struct {
+	Path            string  `json:"path"`
+	Subtree         bool    `json:"subtree"`
+	Requests        float64 `json:"requests_per_second"`
+	Bytes           float64 `json:"bytes_per_second"`
+	MeanOutstanding float64 `json:"wait_seconds_per_second"` // the average number of requests that await their reply
+	Watches         float64 `json:"watches"`
+}
+
+// Cost returns the load in cost units per second.
+func (u PathUsage) Cost() float64 { return u.Requests + u.Bytes/fair.UnitBytes }
+
+// Add adds the rates and counts of v to u.
+func (u *PathUsage) Add(v PathUsage) {
+	u.Requests, u.Bytes, u.MeanOutstanding, u.Watches = u.Requests+v.Requests, u.Bytes+v.Bytes, u.MeanOutstanding+v.MeanOutstanding, u.Watches+v.Watches
+}
+
+type pathKey struct {
+	path    string
+	subtree bool
+}
+
+// PathUsageTable sums up load by path. It finds the hot spots in bounded memory: rows with a small share are folded into a
+// row for their parent's subtree, so that a flood on unique paths shows as one line.
+type PathUsageTable map[pathKey]PathUsage
+
+// Add adds u to the row for its path, and creates that row if necessary.
+func (t PathUsageTable) Add(u PathUsage) {
+	if len(u.Path) > maxPathLength {
+		u.Path, u.Subtree = parent(u.Path[:maxPathLength]), true
+	}
+	row, ok := t[pathKey{u.Path, u.Subtree}]
+	if !ok {
+		row = PathUsage{Path: strings.Clone(u.Path), Subtree: u.Subtree}
+	}
+	row.Add(u)
+	t[pathKey{row.Path, row.Subtree}] = row
+}
+
+func parent(path string) string {
+	if i := strings.LastIndexByte(path, '/'); i > 0 {
+		return path[:i]
+	}
+	return "/"
+}
+
+// CollapseToMaxRows reduces the table to at most n rows, without changing the sums.
+func (t PathUsageTable) CollapseToMaxRows(n int) {
+	var sum PathUsage
+	for _, u := range t {
+		sum.Add(u)
+	}
+	share := func(u PathUsage) float64 {
+		const tiny = 1e-9
+		return max(u.Requests/(sum.Requests+tiny), u.Bytes/(sum.Bytes+tiny), u.MeanOutstanding/(sum.MeanOutstanding+tiny), u.Watches/(sum.Watches+tiny))
+	}
+	for round := 0; len(t) > max(n, 1); round++ {
+		rows := slices.SortedFunc(maps.Values(t), func(a, b PathUsage) int {
+			return cmp.Or(cmp.Compare(share(b), share(a)), cmp.Compare(a.Path, b.Path))
+		})
+		minor := rows[n/2:]
+		for _, u := range minor {
+			delete(t, pathKey{u.Path, u.Subtree})
+		}
+		for _, u := range minor {
+			const maxRounds = 8 // bounds the work for deep paths
+			if u.Path, u.Subtree = parent(u.Path), true; round >= maxRounds {
+				u.Path = "/"
+			}
+			t.Add(u)
+		}
+	}
+}
+
+// Rows returns the rows in descending order of requests.
+func (t PathUsageTable) Rows() []PathUsage {
+	rows := slices.AppendSeq(make([]PathUsage, 0, len(t)), maps.Values(t))
+	for i := range rows {
+		round(&rows[i].Requests, &rows[i].Bytes, &rows[i].MeanOutstanding)
+	}
+	slices.SortFunc(rows, func(a, b PathUsage) int {
+		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(b.Watches, a.Watches), cmp.Compare(a.Path, b.Path))
+	})
+	return rows
+}
+
+// pathSampler estimates per-path request rates from a sample of the requests.
+type pathSampler struct {
+	skip     atomic.Int64   // one request in skip+1 is sampled
+	samples  int            // samples taken since the rates were last updated or the sampling rate changed
+	interval PathUsageTable // load by path since the rates were last updated
+	rates    PathUsageTable
+}
+
+// PathSamplingInterval returns the sampling interval: one in this many requests should be passed to RecordPath.
+func (c *Controller) PathSamplingInterval() int { return int(c.paths.skip.Load()) + 1 }
+
+// RecordPath records a sampled request that stands for stride requests.
+func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Duration) {
+	if !wire.ValidPath(path) {
+		path = "/"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, n := &c.paths, float64(stride)
+	if s.interval == nil {
+		s.interval = PathUsageTable{}
+	}
+	s.interval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), MeanOutstanding: n * latency.Seconds()})
+	if len(s.interval) > maxPaths {
+		s.interval.CollapseToMaxRows(maxPaths / 4)
+	}
+	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
+		s.skip.Store(8*s.skip.Load() + 7)
+		s.samples = 0
+	}
+}
+
+func (s *pathSampler) rotate(elapsed time.Duration) {
+	const negligible = 0.01 // requests per second
+	next, perSecond := PathUsageTable{}, 0.0
+	scaled := func(t PathUsageTable, f float64) {
+		for _, u := range t {
+			if u.Requests, u.Bytes, u.MeanOutstanding = f*u.Requests, f*u.Bytes, f*u.MeanOutstanding; u.Requests >= negligible {
+				next.Add(u)
+			}
+		}
+	}
+	scaled(s.rates, 1-smoothing)
+	scaled(s.interval, smoothing/elapsed.Seconds())
+	for _, u := range s.interval {
+		perSecond += u.Requests / elapsed.Seconds()
+	}
+	next.CollapseToMaxRows(maxPaths / 4)
+	s.rates, s.interval, s.samples = next, nil, 0
+	s.skip.Store(int64(perSecond / samplesPerSecond))
+}
+
+// Paths returns the estimated rates of the busiest paths.
+func (c *Controller) Paths() []PathUsage {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.paths.rates.Rows()
+}

@@ -1,0 +1,96 @@
+package config
+
+import (
+	"strings"
+
+	"troupe/actors/security/tlsserver"
+	"troupe/actors/security/tlsstore"
+)
+
+// Exporter has the settings of the HTTP server for Prometheus.
+type Exporter struct {
+	Enabled   bool
+	Address   string // host to bind, without brackets; "" is every interface
+	Port      int    // 0 lets the kernel pick
+	Plain     bool   // whether the plain HTTP port is open
+	HTTPSPort int
+	HTTPS     *tlsserver.HTTPS // nil without a port for HTTPS
+	Runtime   bool             // whether the metrics include those of the process and its memory
+}
+
+// prometheusProvider is the end of the name of the Java class that exports metrics to Prometheus.
+const prometheusProvider = "PrometheusMetricsProvider"
+
+const (
+	exporterPrefix = "metricsProvider."
+	exporterHTTPS  = exporterPrefix + "httpsPort"
+	exporterCerts  = exporterPrefix + "ssl."
+)
+
+func exporterKeys(c *Config, t *tlsKeys) []Key {
+	m := &c.Exporter
+	list := []Key{
+		supported("metricsProvider.className", "", "the class that exports metrics; the one whose name ends in "+prometheusProvider+" opens a port for Prometheus", metricsProvider),
+		supported("metricsProvider.httpHost", "0.0.0.0", "the address of the Prometheus metrics port", listenAddress(&m.Address)),
+		supported("metricsProvider.httpPort", "7000", "the Prometheus metrics port; if only the HTTPS port is set, this one stays closed", number(&m.Port, 0, 65535, "a port")),
+		supported("metricsProvider.exportJvmInfo", "true", "whether the metrics include those of the process and its memory", boolean(&m.Runtime)),
+		supported(exporterHTTPS, "", "the HTTPS port for Prometheus metrics", number(&m.HTTPSPort, 0, 65535, "a port")),
+		supported(exporterCerts+"need.client.auth", "true", "whether Prometheus must present a client certificate that the trust store accepts",
+			func(p *parser, e entry) { p.tls.exporterOpen = isFalse(p, e) }),
+		ignored(exporterCerts+"want.client.auth", "client certificates are checked only if need.client.auth is true"),
+		ignored(exporterCerts+"enabledProtocols", "TLS 1.2 and 1.3 are accepted"),
+		ignored(exporterCerts+"ciphersuites", "all secure cipher suites are accepted"),
+		ignored("metricsProvider.*", "it tunes the threads of a Java server"),
+	}
+	for _, k := range storeKeys(&t.exporter, "Prometheus") {
+		k.Name = exporterCerts + k.Name
+		list = append(list, k)
+	}
+	return list
+}
+
+func metricsProvider(p *parser, e entry) {
+	switch name := e.value[strings.LastIndexByte(e.value, '.')+1:]; name {
+	case prometheusProvider:
+		p.cfg.Exporter.Enabled = true
+	case "DefaultMetricsProvider", "NullMetricsProvider":
+	default:
+		p.warn(e, "ignored: Troupe does not have this metrics provider; "+prometheusProvider+" is one")
+	}
+}
+
+// checkExporter decides which metrics ports are opened. An error in their certificates does not prevent the start,
+// since clients can still be served.
+func (p *parser) checkExporter() {
+	m := &p.cfg.Exporter
+	e, encrypted := p.entries[exporterHTTPS]
+	if !encrypted || !m.Enabled {
+		return
+	}
+	_, m.Plain = p.entries[exporterPrefix+"httpPort"]
+	s, needCert := p.tls.exporter, !p.tls.exporterOpen
+	if why := p.storeError(s, needCert); why != "" {
+		p.warn(e, "this port stays closed: "+why)
+		return
+	}
+	m.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: needCert, KeyStore: s.key, TrustStore: s.trust}
+}
+
+// storeError returns why the HTTPS metrics port cannot use its key and trust stores, or "".
+func (p *parser) storeError(s storePair, needsTrust bool) string {
+	for i, store := range []tlsstore.Store{s.key, s.trust} {
+		key := exporterCerts + []string{"keyStore", "trustStore"}[i] + ".location"
+		switch {
+		case store.Path == "" && (i == 0 || needsTrust):
+			return key + " is not set"
+		case store.Path == "" || !p.onDisk:
+			continue
+		}
+		list, err := certificatesOf(store, i == 0)
+		if err != nil {
+			return key + ": " + err.Error()
+		}
+		p.warnOfExpiry(p.entries[key], i == 0, list)
+	}
+	return ""
+}

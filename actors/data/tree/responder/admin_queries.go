@@ -1,0 +1,87 @@
+package responder
+
+import (
+	"bytes"
+	"slices"
+
+	"troupe/actors/data/tree/watch"
+	"troupe/actors/data/tree/znode"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// inspector answers the queries of operators and of the leader. It changes neither the tree nor a connection.
+type inspector struct {
+	tree       *znode.Tree
+	watches    *watch.Table
+	view       *view
+	table      *connTable
+	chunker    *chunker
+	opCounters *opCounters
+	audit      *auditor // nil if records are not audited
+	since      int64    // the earliest time from which an unused container's age counts
+}
+
+type (
+	// Inspect asks for a znode on behalf of an admin API user, who has no session.
+	Inspect struct {
+		Path string
+		Auth []wire.ID // identities of the user
+		// CheckUserInAnyACL also asks whether the user is named in any ACL of the tree.
+		CheckUserInAnyACL bool
+		// CheckReadAll also asks whether the user may read every znode.
+		CheckReadAll bool
+	}
+	// InspectResult is the reply to an admin API request for a znode (Inspect). It contains the znode if Code is OK.
+	InspectResult struct {
+		Code        wire.ErrorCode
+		IsKnownUser bool
+		CanReadAll  bool
+		Data        []byte
+		Stat        wire.Stat
+		Children    []string // names of the children, unsorted
+		ACL         []wire.ACL
+		// Permissions are the operations that Inspect.Auth may perform on the znode. Unlike in an ACL, PermDelete means
+		// deleting the znode itself, not its children.
+		Permissions wire.Perm
+	}
+)
+
+// Inspect reads a znode with the permissions of m.Auth, without counting it as a read. It shows what is stored, even at
+// the paths of virtual znodes.
+func (ins *inspector) Inspect(m *Inspect) *InspectResult {
+	f := &InspectResult{}
+	if m.CheckReadAll {
+		f.CanReadAll = ins.tree.CanReadAll(m.Auth)
+	}
+	if m.CheckUserInAnyACL {
+		f.IsKnownUser = slices.ContainsFunc(m.Auth, func(id wire.ID) bool { return id.Scheme == "super" || ins.tree.ACLMentions(id, m.Path) })
+	}
+	var z schema.Znode
+	var children int
+	if children, f.Code = ins.view.stored(m.Path, wire.PermRead, m.Auth, &z); f.Code != wire.OK {
+		return f
+	}
+	names, _ := ins.tree.Children(m.Path)
+	f.Data, f.Stat, f.Children, f.ACL = bytes.Clone(z.Data), ins.view.stat(m.Path, &z, children), slices.Clone(names), *z.ACL
+	if ins.view.showsStaticConfig(m.Path, &z) {
+		f.Data = []byte(ins.view.config)
+	}
+	f.Permissions = ins.permissionsOf(m.Path, m.Auth)
+	return f
+}
+
+// permissionsOf returns the permissions that the identities in auth have on a znode.
+func (ins *inspector) permissionsOf(path string, auth []wire.ID) (all wire.Perm) {
+	var z schema.Znode
+	for _, perm := range []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermAdmin} {
+		if _, code := ins.view.stored(path, perm, auth, &z); code == wire.OK {
+			all |= perm
+		}
+	}
+	parent, _ := wire.SplitPath(path)
+	if _, code := ins.view.stored(parent, wire.PermDelete, auth, &z); code == wire.OK && !znode.IsBuiltIn(path) {
+		all |= wire.PermDelete
+	}
+	return all
+}

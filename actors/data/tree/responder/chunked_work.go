@@ -1,0 +1,196 @@
+package responder
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// chunker decides which records, dry runs and reads are too large for one step, and runs them in chunks, one at a time.
+type chunker struct {
+	tree        *znode.Tree
+	chunkSize   int          // chunk size, in znodes; 0 disables chunking
+	incremental *incremental // the work in progress; nil if there is none
+	trials      []IncrementalDryRun
+	long        []LongRead // reads of many znodes that are waiting to start
+}
+
+// incremental is a large record that is being applied in chunks, so that reads are not blocked. Between chunks, reads
+// see the tree as it was before the record. Its watch events are held back until it is complete.
+type incremental struct {
+	record     *schema.Record
+	digest     uint64 // the tree's digest before the record
+	out        znode.Outcome
+	next       func() (struct{}, bool) // runs the next chunk; returns false when the record is complete
+	stop       func()                  // aborts applying the record
+	withEvents []*conn                 // connections whose watch events are held back until the record is complete
+	held       []*conn                 // connections whose requests wait for the end of the record; see waitsForRecord
+}
+
+// LongRead is a read that visits so many znodes that it runs in chunks. Later requests of its connection wait for it.
+type LongRead struct {
+	cn *conn
+	pending
+}
+
+// IncrementalDryRun is a DryRun that is evaluated in chunks, because its write may change many znodes.
+type IncrementalDryRun struct{ *DryRun }
+
+// removeRecursiveHeader is the encoded header of a removeRecursive operation in a multi. Searching for it avoids decoding the
+// multi.
+var removeRecursiveHeader = []byte{0, 0, byte(wire.OpRemoveRecursive >> 8), byte(wire.OpRemoveRecursive & 0xff), 0}
+
+// waitsForRecord reports whether a request must wait until a record that is being applied in chunks is complete.
+// Requests that check watches or set persistent ones must wait because the record may already have fired watches.
+// Recursive lists and counts must wait because they would see the record half applied.
+func waitsForRecord(q wire.Request) bool {
+	switch q.(type) {
+	case *wire.SetWatches, *wire.AddWatch, *wire.Watches, *wire.ListRecursive, *wire.GetAllChildrenNumber:
+		return true
+	}
+	return false
+}
+
+// SetChunkSize sets the amount of work above which dry runs and reads are done in chunks. Call it before any other
+// method.
+func (ch *chunker) SetChunkSize(znodes int) { ch.chunkSize = znodes }
+
+// TakeDryRuns removes and returns the queued dry runs that are large enough to be evaluated in chunks. For each, call
+// BeginDryRun, and then RunNextChunk until it is done.
+func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
+	due, ch.trials = ch.trials, nil
+	return due
+}
+
+// TakeLongReads returns the queued reads that visit many znodes and can start now. Each must run before the next record is
+// applied: call BeginRead, and then RunNextChunk until it is done.
+func (ch *chunker) TakeLongReads() (due []LongRead) {
+	if ch.incremental != nil {
+		return nil
+	}
+	due, ch.long = ch.long, nil
+	return due
+}
+
+// HasPendingLongReads reports whether a read of many znodes is queued, and must run before the next record is applied.
+func (ch *chunker) HasPendingLongReads() bool { return len(ch.long) > 0 && ch.incremental == nil }
+
+// HasLongRead reports whether any of these reads visits so many znodes that it would run in chunks.
+func (ch *chunker) HasLongRead(m *Requests) bool {
+	return slices.ContainsFunc(m.Items, func(it QueuedRequest) bool { return ch.estimateVisits(it.Request) > ch.chunkSize })
+}
+
+// estimateVisits estimates how many znodes a read visits. It stops counting just above the chunk size.
+func (ch *chunker) estimateVisits(q wire.Request) (znodes int) {
+	switch q := q.(type) {
+	case *wire.ListRecursive:
+		return ch.tree.CountSubtreeUpTo(q.Path, ch.chunkSize+1)
+	case *wire.GetAllChildrenNumber:
+		return ch.tree.CountSubtreeUpTo(q.Path, ch.chunkSize+1)
+	case *wire.ListChildren:
+		if q.Kind != wire.AllChildren || q.Stats || q.Data {
+			_, children := ch.tree.Lookup(q.Path)
+			return children
+		}
+	case *wire.MultiRead:
+		for _, op := range q.Ops {
+			if znodes += ch.estimateVisits(op); znodes > ch.chunkSize {
+				break
+			}
+		}
+	}
+	return znodes
+}
+
+// EstimateChanges estimates how many znodes a record changes, at least 1.
+func (ch *chunker) EstimateChanges(r *schema.Record) int {
+	const minOpBytes = 24 // size in bytes of the shortest possible operation in a multi
+	switch r.Op {
+	case wire.OpCloseSession:
+		return max(1, ch.tree.EphemeralCount(r.Session))
+	case wire.OpMulti:
+		return max(1, len(r.Body)/minOpBytes+ch.countRemovals(r))
+	case wire.OpRemoveRecursive:
+		return max(1, ch.countRemovals(r))
+	}
+	return 1
+}
+
+// countRemovals counts the znodes that a record removes recursively. It stops counting just above the chunk size.
+func (ch *chunker) countRemovals(r *schema.Record) (znodes int) {
+	q := r.Request
+	if r.Op == wire.OpMulti && !bytes.Contains(r.Body, removeRecursiveHeader) || r.DecodeErr != nil {
+		return 0
+	}
+	if q == nil {
+		q, _ = wire.DecodeRequest(r.Op, r.Body)
+	}
+	all := []wire.Request{q}
+	if m, ok := q.(*wire.Multi); ok {
+		all = m.Ops
+	}
+	for _, op := range all {
+		if one, ok := op.(*wire.RemoveRecursive); ok && znodes <= ch.chunkSize {
+			znodes += min(int(one.Limit), ch.tree.CountSubtreeUpTo(one.Path, ch.chunkSize+1))
+		}
+	}
+	return znodes
+}
+
+func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.YieldFunc) znode.Outcome) {
+	s := &incremental{record: r, digest: ch.tree.Digest()}
+	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
+		defer func() {
+			if p := recover(); p != nil && p != (znode.EvaluationAborted{}) {
+				panic(p)
+			}
+		}()
+		left := slice
+		s.out = do(func(work int) {
+			if left -= work; left > 0 {
+				return
+			}
+			if left = slice; !yield(struct{}{}) {
+				panic(znode.EvaluationAborted{})
+			}
+		})
+	})
+	ch.incremental = s
+}
+
+// RunNextChunk runs the next chunk of the large record, dry run or read in progress. After the last chunk, it returns
+// the outcome and true.
+func (ch *chunker) RunNextChunk() (out znode.Outcome, done bool) {
+	s := ch.incremental
+	if _, more := s.next(); more {
+		return out, false
+	}
+	return s.out, true
+}
+
+// InProgress reports whether a record is being applied in chunks.
+func (ch *chunker) InProgress() bool { return ch.incremental != nil }
+
+// AbortChunkedApply aborts a record that is being applied in chunks. The Responder and its tree are unusable afterwards.
+func (ch *chunker) AbortChunkedApply() {
+	if ch.incremental != nil {
+		ch.incremental.stop()
+	}
+}
+
+// mustWait reports whether a read must wait for an earlier request of its connection, or for a record that is being
+// applied in chunks. In the second case, it registers the connection to be resumed afterwards.
+func (ch *chunker) mustWait(cn *conn, it *QueuedRequest) bool {
+	if it.PrecedingWrites > cn.done || cn.listing {
+		return true
+	}
+	if ch.incremental == nil || !waitsForRecord(it.Request) {
+		return false
+	}
+	ch.incremental.held = append(ch.incremental.held, cn)
+	return true
+}

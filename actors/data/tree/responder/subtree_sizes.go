@@ -1,0 +1,24 @@
+package responder
+
+import "troupe/actors/data/tree/znode"
+
+type (
+	// MeasureSizes requests the sizes of up to Max znodes, starting at Cursor. See znode.Tree.SubtreeSizes.
+	MeasureSizes struct {
+		Cursor uint32
+		Max    int
+	}
+	// SubtreeSizes is the reply to MeasureSizes: the number and size of znodes by parent path, and the cursor for the
+	// next request.
+	SubtreeSizes struct {
+		ByParent   map[string]znode.SubtreeSize
+		NextCursor uint32
+	}
+)
+
+// MeasureSizes sums the sizes of up to m.Max znodes by parent path, starting at m.Cursor.
+func (ins *inspector) MeasureSizes(m *MeasureSizes) *SubtreeSizes {
+	s := &SubtreeSizes{}
+	s.ByParent, s.NextCursor = ins.tree.SubtreeSizes(m.Cursor, m.Max)
+	return s
+}

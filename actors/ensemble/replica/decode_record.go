@@ -1,0 +1,27 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+
+	"troupe/persistence"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// DecodeRecord decodes a record from the transaction log, or from a copy of that log. It returns ErrNewerFormat if a
+// later release wrote the record, and ErrDamaged if the record is corrupt.
+func DecodeRecord(e schema.Entry) (*schema.Record, error) {
+	r, err := schema.UnpackRecord(e.Data)
+	switch {
+	case errors.Is(err, wire.ErrNewerVersion):
+		return nil, fmt.Errorf("%w: record %v: %w", persistence.ErrNewerFormat, e.Zxid, err)
+	case err != nil:
+		return nil, fmt.Errorf("%w: record %v: %w", errDamaged, e.Zxid, err)
+	case r.Zxid != e.Zxid:
+		return nil, fmt.Errorf("%w: record %v contains the zxid %v", errDamaged, e.Zxid, r.Zxid)
+	case r.ClusterVersion > schema.MaxClusterVersion:
+		return nil, fmt.Errorf("%w: record %v is of cluster version %d", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
+	}
+	return r, nil
+}

@@ -1,0 +1,58 @@
+package replica
+
+import (
+	"cmp"
+	"errors"
+
+	"troupe/actors/config"
+	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/persistence/zookeeper"
+	"troupe/wire/peermsg"
+)
+
+var errNoMembership = errors.New("the data belong to an ensemble of several servers, but this server has not stored its membership. " +
+	"To convert that ensemble to ensemble.servers, first let this version serve once with the previous configuration: see 'troupe help membership'. " +
+	"To join as a new server, empty the dataDir and dataLogDir")
+
+// describeData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
+// is true if the server has left an ensemble and still has that ensemble's data.
+func describeData(cfg *config.Config, o persistence.Options, left bool) (c peermsg.NodeInfo, err error) {
+	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
+	if err != nil {
+		return c, err
+	}
+	if !held.HasData {
+		files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
+		return peermsg.NodeInfo{DataImported: files != nil}, err
+	}
+	if c.DataImported = held.ImportedZxid != 0; left {
+		return c, nil
+	}
+	if err := checkStandaloneOnDisk(cfg, o); errors.As(err, new(ensembleDataError)) {
+		return c, cmp.Or(persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir), errNoMembership)
+	} else if err != nil {
+		return c, err
+	}
+	log, err := persistence.OpenActiveLog(cfg.DataDir, cfg.DataLogDir, o)
+	if err != nil {
+		return c, err
+	}
+	// Anything beyond an unmodified import means that the server has served standalone.
+	if c.HasData = !c.DataImported || end(log) != held.ImportedZxid; c.HasData {
+		return c, log.Close()
+	}
+	record, err := metadata.LoadRestoreRecord(cfg.DataDir, o.Files)
+	c.Restore = record.RestorePoint
+	return c, errors.Join(err, log.Close())
+}
+
+// checkNonMember returns the error that a self-managed server which is not a member would report about its data at
+// startup, or nil.
+func checkNonMember(cfg *config.Config, o persistence.Options) error {
+	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
+	if err == nil {
+		_, err = describeData(cfg, o, stored.HasLeft)
+	}
+	return err
+}

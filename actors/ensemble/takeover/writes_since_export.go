@@ -1,0 +1,33 @@
+package takeover
+
+import (
+	"fmt"
+
+	"troupe/actors/config"
+	"troupe/persistence"
+	"troupe/persistence/zookeeper"
+)
+
+// CheckNoWritesSinceExport returns an error if this server's data was exported into its data directory, and an Apache
+// ZooKeeper has written there since. If this server went on with its own data, clients would miss those writes.
+func CheckNoWritesSinceExport(cfg *config.Config, o persistence.Options) error {
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
+	if err != nil || files == nil || files.ExportedZxid == 0 {
+		return nil // damage in these files matters only when they are imported
+	}
+	standing, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
+	if err != nil || !standing.HasData {
+		return err
+	}
+	since := max(files.ExportedZxid, standing.ImportedZxid)
+	later, err := files.LogStartingAfter(since)
+	if err != nil || later == "" {
+		return err
+	}
+	ownDirs := cfg.StateDir()
+	if cfg.LogDir() != ownDirs {
+		ownDirs += " and " + cfg.LogDir()
+	}
+	return fmt.Errorf("%s has writes after %v, the zxid of this server's export: Apache ZooKeeper has run since then, and this server lacks those writes; "+
+		"to keep ZooKeeper's data, move %s away; to discard those writes, move that log away", later, since, ownDirs)
+}

@@ -1,0 +1,70 @@
+package actors
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"troupe/actors/clientconn/session"
+	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/role"
+	"troupe/actors/telemetry/disconnects"
+	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// reasonRebalancing is the reason logged for connections that an operator closes to rebalance clients across the servers.
+const reasonRebalancing disconnects.Reason = "connection closed: an operator is rebalancing clients across the servers"
+
+// Shed closes a random percentage of the client connections, and returns their number. The sessions continue on
+// whichever server the clients reconnect to.
+func (s *Server) Shed(percent int) (connections int) {
+	all := s.pids("session")
+	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	all = all[:(len(all)*min(max(percent, 0), 100)+99)/100]
+	for _, pid := range all {
+		s.system.Root.Send(pid, &session.Close{Reason: disconnects.NewError(reasonRebalancing)})
+	}
+	return len(all)
+}
+
+// Yield makes this server step down if it is the leader. Clients stay connected, and wait for the next leader.
+func (s *Server) Yield() { s.tellPeer(&peer.StepDown{}) }
+
+// RequestLead requests a leadership transfer to this server, which must be an up-to-date voter. Clients stay connected
+// meanwhile.
+func (s *Server) RequestLead() { s.tellPeer(&peer.RequestLeadership{}) }
+
+// TransferLeadership asks the leader to transfer leadership to the given voter. It does not wait: callers poll the
+// ensemble's health report for the outcome.
+func (s *Server) TransferLeadership(to wire.ServerID) {
+	s.system.Root.Send(s.root, &role.TransferLeadership{To: to})
+}
+
+// Finalize finalizes an upgrade: it asks the leader to activate the latest cluster version, even if the configuration
+// holds the version back. It does not wait: callers poll the ensemble's health report for the outcome.
+func (s *Server) Finalize() {
+	s.system.Root.Send(s.root, &sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest()}})
+}
+
+func (s *Server) tellPeer(m any) {
+	for _, pid := range s.pids("peer") {
+		s.system.Root.Send(pid, m)
+	}
+}
+
+// Want asks the leader to remove this server from the ensemble (leave), or to pause or resume automatic membership
+// changes (hold, resume). It returns "" once the request is applied. Otherwise it returns the reason why the request is
+// still pending, and the caller retries.
+func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why string, err error) {
+	answer, err := s.system.Root.RequestFuture(s.root, &replica.MembershipRequest{Request: w}, within).Result()
+	if err != nil {
+		return "", fmt.Errorf("the server has not answered within %v: %w", within, err)
+	}
+	a := answer.(*replica.MembershipReply)
+	return a.PendingReason, a.Err
+}

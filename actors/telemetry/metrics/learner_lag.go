@@ -1,0 +1,43 @@
+package metrics
+
+import (
+	"sync/atomic"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// LearnerReports holds the leader's reports on each learner's lag. The leader sends one every second.
+type LearnerReports struct{ current, last atomic.Pointer[learnerReport] }
+
+type learnerReport struct {
+	at  time.Time
+	by  wire.ServerID
+	all []peermsg.LearnerProgress
+}
+
+// SetLearnerProgress stores the leader's latest report; nil until the current leader has sent one.
+func (r *Registry) SetLearnerProgress(all []peermsg.LearnerProgress) {
+	s := &learnerReport{time.Now(), wire.ServerID(r.Ensemble.LastLeader.Load()), all}
+	r.LearnerReports.current.Store(s)
+	if all != nil {
+		r.LearnerReports.last.Store(s)
+	}
+}
+
+// Load returns the current report, and when it was stored. The caller must not change it.
+func (s *LearnerReports) Load() ([]peermsg.LearnerProgress, time.Time) {
+	if present := s.current.Load(); present != nil {
+		return present.all, present.at
+	}
+	return nil, time.Time{}
+}
+
+// LastFromAnyLeader returns the most recent lag report from any leader, even a former one, with its time and that leader's id.
+func (s *LearnerReports) LastFromAnyLeader() (all []peermsg.LearnerProgress, at time.Time, by wire.ServerID) {
+	if told := s.last.Load(); told != nil {
+		return told.all, told.at, told.by
+	}
+	return nil, time.Time{}, wire.Nobody
+}

@@ -1,0 +1,73 @@
+package chaos
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"troupe/bench/checks"
+)
+
+// FaultStep is one entry of a chaos run's fault plan: a fault, or two concurrent faults.
+type FaultStep struct {
+	Fault           Fault
+	ConcurrentFault Fault // a second fault that begins during Fault and is repaired with it; none if empty
+	// PauseBefore is the fault-free time before this step; Duration is the duration of the fault.
+	PauseBefore, Duration time.Duration
+	// Seed decides which servers are hit, and details such as the length of a delay.
+	Seed uint64
+}
+
+// Bounds of the random pause before a step, and of the random duration of its fault.
+const (
+	shortestCalm, longestCalm = 500 * time.Millisecond, 2 * time.Second
+	shortest, longest         = 200 * time.Millisecond, 4 * time.Second
+	// On average, one in every longPauseOdds process suspensions is made extra long: up to maxPause.
+	maxPause, longPauseOdds = checks.MaxServerPause, 8
+	// On average, one in every longPartitionOdds partitions is made extra long: up to maxPartition. Some servers wait ten
+	// seconds before they give up on a silent leader, which shorter partitions never exercise.
+	maxPartition, longPartitionOdds = 14 * time.Second, 2
+	// doubleFaultOdds sets how often a step injects two faults at once: on average one step in this many.
+	doubleFaultOdds = 4
+)
+
+// plan generates random steps from the given faults until their total duration reaches span. The same arguments always
+// produce the same steps.
+func plan(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
+	rnd := rand.New(rand.NewPCG(seed, 0))
+	between := func(low, high time.Duration) time.Duration {
+		return (low + time.Duration(rnd.Int64N(int64(high-low)))).Truncate(time.Millisecond)
+	}
+	mixed := slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return f.info().has(exclusive) })
+	var next []int // indexes of the faults left in this cycle; each runs once before any repeats
+	for at := time.Duration(0); at < span; {
+		if len(next) == 0 {
+			next = rnd.Perm(len(faults))
+		}
+		s := FaultStep{Fault: faults[next[0]], PauseBefore: between(shortestCalm, longestCalm),
+			Duration: between(shortest, longest), Seed: rnd.Uint64()}
+		switch f := s.Fault.info(); {
+		case f.has(pauses) && rnd.IntN(longPauseOdds) == 0 && maxPause < span/4:
+			s.Duration = between(longest, maxPause)
+		case f.has(silent) && rnd.IntN(longPartitionOdds) == 0 && maxPartition < span/8:
+			s.Duration = between(longest, maxPartition)
+		}
+		if !s.Fault.info().has(exclusive) && len(mixed) > 1 && rnd.IntN(doubleFaultOdds) == 0 {
+			for s.ConcurrentFault == "" || s.ConcurrentFault == s.Fault {
+				s.ConcurrentFault = mixed[rnd.IntN(len(mixed))]
+			}
+		}
+		steps, next = append(steps, s), next[1:]
+		at += s.PauseBefore + s.Duration
+	}
+	return steps
+}
+
+// name returns the display name of a fault, or of two concurrent faults.
+func name(fault, with Fault) string {
+	if with == "" {
+		return string(fault)
+	}
+	return fmt.Sprintf("%s and %s", fault, with)
+}

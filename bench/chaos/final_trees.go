@@ -1,0 +1,133 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/bench/checks"
+	"troupe/bench/clients"
+	"troupe/bench/clients/history"
+	"troupe/bench/servers"
+	"troupe/wire/client"
+	"troupe/wire/probe"
+)
+
+// expiryTime is how long sessions without a connection may take to expire: one and a half times the longest timeout,
+// and a tick.
+const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
+
+// collectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
+// sessions, TTL znodes and empty containers to expire.
+func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
+	var conns []*client.Conn
+	defer func() {
+		for _, c := range conns {
+			err = errors.Join(err, c.Close(ctx))
+		}
+	}()
+	for _, addr := range addrs {
+		conn, err := client.Dial(ctx, client.Options{Servers: []string{addr}, SessionTimeout: history.SessionTimeout})
+		if err != nil {
+			return err
+		}
+		conns = append(conns, conn)
+	}
+	if e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns)); err != nil {
+		return err
+	}
+	if e.UndeletedExpiredZnodes, err = awaitExpiry(ctx, conns[0], e.Ops); err != nil {
+		return fmt.Errorf("wait for TTL nodes: %w", err)
+	}
+	all := make(map[string]clients.Tree)
+	for i, conn := range conns {
+		all[addrs[i]] = clients.Tree{}
+		for _, top := range []string{history.Root, history.QuotaRoot + history.Root} {
+			part, err := clients.ReadTree(ctx, conn, top)
+			if err != nil {
+				return err
+			}
+			maps.Copy(all[addrs[i]], part)
+		}
+	}
+	e.FinalTrees = all
+	return nil
+}
+
+// pollInterval is the time between two polls of the servers.
+const pollInterval = 100 * time.Millisecond
+
+// awaitSessions waits up to expiryTime until all servers list the same sessions, and their number equals want. It
+// returns each server's session ids by address, even if they still differ.
+func awaitSessions(ctx context.Context, addrs []string, want int) (all map[string][]string, err error) {
+	for late := time.Now().Add(expiryTime); ; {
+		all = make(map[string][]string)
+		done := true
+		for _, addr := range addrs {
+			if all[addr], err = sessions(ctx, addr); err != nil {
+				return nil, err
+			}
+			done = done && len(all[addr]) == want && slices.Equal(all[addr], all[addrs[0]])
+		}
+		if done || time.Now().After(late) {
+			return all, nil // differing session lists are reported later, by the check named "equal"
+		}
+		if err := servers.Sleep(ctx, pollInterval); err != nil {
+			return nil, err
+		}
+	}
+}
+
+var sessionID = regexp.MustCompile(`0x[0-9a-f]+`)
+
+// sessions are the ids of all sessions that a server knows, sorted.
+func sessions(ctx context.Context, addr string) ([]string, error) {
+	answer, err := probe.FourLetterWord(ctx, addr, "dump")
+	if err != nil {
+		return nil, err
+	}
+	table, _, found := strings.Cut(answer, "ephemeral nodes dump")
+	if !found {
+		return nil, fmt.Errorf("dump of %s answered %q", addr, answer)
+	}
+	ids := sessionID.FindAllString(table, -1)
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
+}
+
+// awaitExpiry waits until the TTL znodes and empty containers are gone, for at most checks.ExpiryGracePeriod. It returns those
+// that are left.
+func awaitExpiry(ctx context.Context, conn *client.Conn, ops []history.Op) (left []string, err error) {
+	goes := make(map[string]bool)
+	for i := range ops {
+		switch o := &ops[i]; {
+		case o.Kind == history.CreateTTL:
+			goes[o.Path] = true
+		case o.Kind == history.DeleteInContainer && o.Outcome == history.Succeeded:
+			goes[strings.TrimSuffix(o.Path, history.ContainerChildName)] = true
+		}
+	}
+	for late := time.Now().Add(checks.ExpiryGracePeriod); ; {
+		names, _, err := conn.Children(ctx, history.TTLAndContainerRoot, false)
+		if err != nil {
+			return nil, err
+		}
+		left = nil
+		for _, name := range names {
+			if path := history.TTLAndContainerRoot + "/" + name; goes[path] {
+				left = append(left, path)
+			}
+		}
+		if len(left) == 0 || time.Now().After(late) {
+			return left, nil
+		}
+		if err := servers.Sleep(ctx, pollInterval); err != nil {
+			return nil, err
+		}
+	}
+}

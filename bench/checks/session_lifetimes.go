@@ -1,0 +1,151 @@
+package checks
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"troupe/bench/clients/history"
+	"troupe/wire"
+)
+
+// TickTime is the tickTime of all servers.
+const TickTime = 2 * time.Second
+
+// sessionLife is what is known about a session's lifetime. Times are from the start of the run, and 0 if the event has
+// not happened.
+type sessionLife struct {
+	path            string // path of the session's ephemeral znode
+	timeout         time.Duration
+	createdAt       time.Duration // when the create of the ephemeral was acknowledged
+	lastHeardAt     time.Duration // when the session sent the last request that was answered
+	closeSentAt     time.Duration // when the client sent closeSession
+	endedAt         time.Duration // when the session ended: by a close, a dropped connection or expiry
+	closed          bool          // the close was acknowledged
+	expiryNoticedAt time.Duration // when the client learned that the session had expired
+}
+
+// sessionLives returns what the history shows about each session's lifetime, by session number.
+func sessionLives(ops []history.Op) map[int]*sessionLife {
+	all := make(map[int]*sessionLife)
+	for i := range ops {
+		o := &ops[i]
+		l := all[o.Session]
+		if l == nil {
+			l = &sessionLife{}
+			all[o.Session] = l
+		}
+		if o.Outcome == history.Succeeded && !o.IsEvent() && o.Kind != history.Close {
+			l.lastHeardAt = max(l.lastHeardAt, o.Start)
+		}
+		switch o.Kind {
+		case history.CreateEphemeral:
+			l.path, l.timeout = o.Path, o.Timeout
+			if o.Outcome == history.Succeeded {
+				l.createdAt = o.End
+			}
+		case history.Close:
+			l.closeSentAt, l.endedAt, l.closed = o.Start, o.End, o.Outcome == history.Succeeded
+		case history.DropConnection:
+			l.endedAt = o.End
+		case history.SessionExpired:
+			l.expiryNoticedAt, l.endedAt = o.End, o.End
+		}
+	}
+	return all
+}
+
+// checkSessionLifetimes checks that an ephemeral znode exists while its session is alive, and is deleted once the session is closed
+// or has timed out. A leader change restarts every session's timeout.
+func checkSessionLifetimes(e *RunRecord) (found []Violation) {
+	changes := leaderChanges(e)
+	of := make(map[string]*sessionLife)
+	all := sessionLives(e.Ops)
+	for _, number := range slices.Sorted(maps.Keys(all)) {
+		l := all[number]
+		of[l.path] = l
+		if l.expiryNoticedAt > 0 && l.timeout > 0 && l.expiryNoticedAt < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt) {
+			found = append(found, Violation{Description: fmt.Sprintf("session %d, last heard from at %v or later, has expired by %v, before its timeout of %v",
+				number, l.lastHeardAt, l.expiryNoticedAt, l.timeout)})
+		}
+	}
+	for i := range e.Ops {
+		o := &e.Ops[i]
+		l := of[o.Path]
+		if o.Kind != history.ReadEphemeral || o.Outcome != history.Succeeded || l == nil || l.createdAt == 0 {
+			continue
+		}
+		due := max(l.endedAt, lastAtOrBefore(changes, o.Start)) + l.timeout*3/2 + TickTime
+		switch there := o.Czxid != 0; {
+		case there && l.closed && o.Start > l.endedAt:
+			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.endedAt)})
+		case there && l.endedAt > 0 && o.Start > due:
+			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was last heard from at %v and should have expired by %v",
+				o.Path, o.Server, o.Start, l.endedAt, due)})
+		case !there && o.Start > l.createdAt && (l.closeSentAt == 0 || o.End < l.closeSentAt) && o.End < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt):
+			found = append(found, Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
+				o.Path, o.Server, o.End, l.lastHeardAt, l.timeout)})
+		}
+	}
+	return found
+}
+
+// expirySlack returns how much earlier than its timeout a session may expire. A server that fails or is partitioned may
+// not have forwarded the last half tick of heartbeats to the leader. Without a fault there is no slack.
+func (e *RunRecord) expirySlack(at time.Duration) time.Duration {
+	for _, f := range e.Outages {
+		if f.Start <= at+TickTime/2 && at <= f.End {
+			return TickTime / 2
+		}
+	}
+	if e.RecoveryErr != nil { // the run ended during a fault, which e.Outages does not list
+		return TickTime / 2
+	}
+	return 0
+}
+
+// leaderChanges returns the sorted times at which the ensemble had no leader or a new leader.
+func leaderChanges(e *RunRecord) (at []time.Duration) {
+	last := 0
+	for _, s := range e.LeaderObservations {
+		if s.LeaderID == 0 || s.LeaderID != last {
+			at = append(at, s.At)
+		}
+		last = s.LeaderID
+	}
+	epoch := wire.Epoch(0) // a new epoch counts as a leader change, even if the same server leads again
+	for i := range e.Ops {
+		if o := &e.Ops[i]; o.Zxid.Epoch() > epoch {
+			epoch = o.Zxid.Epoch()
+			at = append(at, o.End)
+		}
+	}
+	slices.Sort(at)
+	return at
+}
+
+// lastAtOrBefore returns the latest of the sorted times that is at or before the given time, or 0 if there is none.
+func lastAtOrBefore(times []time.Duration, at time.Duration) time.Duration {
+	i, found := slices.BinarySearchFunc(times, at, cmp.Compare)
+	if found {
+		return at
+	}
+	if i == 0 {
+		return 0
+	}
+	return times[i-1]
+}
+
+// checkNoEphemeralsLeft reports every ephemeral znode in the final trees. None may be left, since all sessions have ended.
+func checkNoEphemeralsLeft(e *RunRecord) (found []Violation) {
+	for _, server := range slices.Sorted(maps.Keys(e.FinalTrees)) {
+		for p, n := range e.FinalTrees[server] {
+			if n.Stat.EphemeralOwner != 0 {
+				found = append(found, Violation{Description: fmt.Sprintf("ephemeral %s of session %#x still exists on %s", p, n.Stat.EphemeralOwner, server)})
+			}
+		}
+	}
+	return found
+}

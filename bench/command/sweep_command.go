@@ -1,0 +1,58 @@
+package command
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"troupe/bench/load"
+	"troupe/bench/sweep"
+)
+
+const sweepLong = `Measure throughput for several ensemble sizes and shares of reads.
+
+  troupe bench sweep                          1, 3, 5 and 7 servers of troupe and of Apache ZooKeeper
+  troupe bench sweep --servers 3 --reads 0,100 --target troupe --rounds 1
+  troupe bench sweep --connect a:2181,b:2181,c:2181
+  troupe bench sweep --json sweep.json && go run ./bench/cmd/charts sweep.json
+
+The command starts the ensembles, those of one size at a time, each server as a
+process, with its data in a new directory below --dir, which is removed at the end.
+Sessions are spread over all servers. Each operation is a get or a set, as the share
+of reads demands. The targets take turns, A B B A. Seven servers of Apache ZooKeeper
+may need seven times --heap of memory. CPU time is not measured with --connect.`
+
+// newSweep is the command "troupe bench sweep".
+func newSweep(credentials CredentialFlags) *cobra.Command {
+	o := sweep.Defaults()
+	f := newFlags(&o.LoadOptions)
+	shape := f.shapes[0]
+	cmd := &cobra.Command{
+		Use:          "sweep",
+		Short:        "Measure throughput by ensemble size and share of reads",
+		Long:         sweepLong,
+		Args:         cobra.NoArgs,
+		SilenceUsage: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			f.shapes = []string{shape}
+			if err := f.fill(&o.LoadOptions); err != nil {
+				return err
+			}
+			return measure(cmd, &o.LoadOptions.Options, f.json, false, func(ctx context.Context) (results, error) {
+				return sweep.Run(ctx, o)
+			})
+		},
+	}
+	fs := cmd.Flags()
+	fs.SortFlags = false
+	fs.IntSliceVar(&o.EnsembleSizes, "servers", o.EnsembleSizes, "ensemble sizes; 1 is standalone")
+	fs.IntSliceVar(&o.ReadPercents, "reads", o.ReadPercents, "shares of reads, in percent")
+	fs.StringSliceVar(&o.LoadOptions.Targets, "target", o.LoadOptions.Targets, fmt.Sprintf("servers to start, of %v", load.Targets))
+	fs.StringVar(&o.LoadOptions.ExternalServers, "connect", "", "load a running ensemble instead, at host:port,host:port")
+	bindCredentials(cmd, credentials, &o.LoadOptions)
+	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")
+	f.bindRun(cmd, &o.LoadOptions)
+	f.bindEnd(cmd, &o.LoadOptions)
+	return cmd
+}

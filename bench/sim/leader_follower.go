@@ -1,0 +1,251 @@
+package sim
+
+import (
+	"time"
+
+	"troupe/cluster/election"
+	lifecycle "troupe/cluster/node"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// position returns the state of the server's log and tree.
+func (n *node) position() zab.Position {
+	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
+	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
+	p.Load(n.stored())
+	n.w.o.PlantedBug.alterPosition(n, &p)
+	return p
+}
+
+// stored returns the server's persistent Zab state.
+func (n *node) stored() zab.DiskState {
+	d := n.disk
+	last, _ := d.log.last()
+	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
+		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trusted}
+}
+
+// elect gives the elector an event, and performs its effects.
+func (n *node) elect(e election.Event) {
+	elected := wire.Nobody
+	for _, f := range n.elector.Step(e, nil) {
+		switch f := f.(type) {
+		case election.Send:
+			n.send(f.To, f.Notification)
+		case election.StartFinalizeTimer:
+			n.after(election.FinalizeWait, func() { n.elect(election.TimerExpired(f)) })
+		case election.AwaitAbsentVoters:
+			n.after(n.w.o.PlantedBug.bootstrapWait(), func() { n.elect(election.TimerExpired(f)) })
+		case election.Elected:
+			elected = f.Leader
+		case election.LeaderLost:
+			n.deliverFromElector(func() { n.leaderLost(f.ReportedBy) })
+		}
+	}
+	if look := n.elections; elected != wire.Nobody {
+		n.deliverFromElector(func() { n.drive(n.machine.Elected(look, elected)) })
+	}
+}
+
+// deliverFromElector delivers a message from the leader election actor to the server, in order and after a short delay.
+func (n *node) deliverFromElector(f func()) {
+	n.lastElectorMessageAt = max(n.lastElectorMessageAt, n.w.now+n.w.randUpTo(time.Millisecond))
+	n.after(n.lastElectorMessageAt-n.w.now, f)
+}
+
+// leaderLost ends the role if the elector reports that the server's leader has stepped down or is outvoted.
+func (n *node) leaderLost(by wire.ServerID) {
+	if n.leaderID == by {
+		n.tracef("has lost its leader %d", by)
+		n.step(zab.PeerDisconnected{Peer: by})
+	}
+}
+
+func (n *node) ensembleName() string {
+	name := string([]byte{'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.id)})
+	if n.fromBackup() {
+		return lifecycle.ImportedClusterID + "-" + name
+	}
+	return name
+}
+
+// step gives the leader or follower an event, and performs its effects.
+func (n *node) step(e zab.Event) {
+	var effects []zab.Effect
+	term := n.roleID
+	switch {
+	case n.leader != nil:
+		effects = n.leader.Step(e, nil)
+		n.w.o.PlantedBug.afterLeaderStep(n, e)
+	case n.follower != nil:
+		effects = n.follower.Step(n.w.o.PlantedBug.alterEvent(e), nil)
+	}
+	for _, f := range effects {
+		if n.roleID == term {
+			n.perform(f)
+		}
+	}
+	if _, flush := e.(zab.Flush); !flush && n.leader != nil && !n.flushing {
+		n.flushing = true
+		n.flush(n.w.randUpTo(200 * time.Microsecond))
+	}
+}
+
+// flush makes the leader propose its pending requests, after a delay.
+func (n *node) flush(d time.Duration) {
+	term := n.roleID
+	n.after(d, func() {
+		if n.roleID == term {
+			n.flushing = false
+			n.step(zab.Flush{Now: n.now()})
+		}
+	})
+}
+
+func (n *node) perform(f zab.Effect) {
+	switch f := f.(type) {
+	case zab.Send:
+		n.send(f.To, f.Message)
+	case zab.Append:
+		n.disk.appendBatch(f.Batch, n.tree.AppliedZxid())
+	case zab.TruncateLog:
+		n.w.checkTruncate(n, f.After)
+		n.w.o.PlantedBug.onTruncate(n)
+		n.disk.truncate(f.After)
+		n.w.o.Scenario.truncated(n)
+		n.w.maybeCrash(n)
+	case zab.SetAcceptedEpoch:
+		n.disk.ask(operation{kind: promising, epoch: f.Epoch})
+		n.w.o.PlantedBug.onAcceptEpoch(n, f.Epoch)
+	case zab.SetCurrentEpoch:
+		n.w.o.PlantedBug.onSetCurrentEpoch(n, f)
+		n.w.checkEnter(n, f.Epoch)
+		if n.leader != nil {
+			n.w.maybeCrash(n)
+		}
+		n.disk.ask(operation{kind: entering, epoch: f.Epoch, ensemble: f.ClusterID, markIntact: f.LogIntact})
+	case zab.Commit:
+		n.clients.OnCommitted(f.Records)
+		for i := range f.Records {
+			if n.w.o.PlantedBug.alreadyApplied(n, &f.Records[i]) || n.w.o.PlantedBug.skipsRecord(n, &f.Records[i]) {
+				continue
+			}
+			n.w.checkApply(n, &f.Records[i])
+			n.apply(&f.Records[i])
+		}
+	case zab.Serve:
+		n.serve(f.Epoch)
+	case zab.LearnerJoined:
+		n.w.history.reported(n, f.AttachedSessions)
+		for _, a := range f.AttachedSessions {
+			n.touchSession(a.Session)
+		}
+		n.performSessionEffects(n.sessions.OnLearnerJoined(f, n.now(), nil))
+	case zab.FlushWithin:
+		n.flush(f.Delay * 11 / 10) // a margin, because the server's clock may be slow
+	case zab.SyncPoint:
+		n.syncPoint(f)
+	case zab.ReadLog:
+		n.readLog(f)
+	case zab.SendSnapshot:
+		n.transfer(f)
+		n.w.maybeCrash(n)
+	case zab.ValidateReconfig:
+		n.validateReconfig(f.Request)
+	case zab.ConfigChanged:
+		n.tracef("has the servers %+v", f.Config)
+		n.elect(election.ConfigChanged{Config: f.Config})
+		n.storeMemberState(false, 0)
+		n.w.crashRemainingVoters(n, f.Config)
+	case zab.SendDigest:
+		n.answerDigestRequest(f.Zxid)
+	case zab.SetEpochHistory:
+		n.storeEpochHistory(f)
+	case zab.LogDiverged:
+		n.forked = true
+		n.w.checkDiverged(n, f)
+	case zab.PauseClients:
+		n.pauseClients()
+	case zab.StepDown:
+		n.drive(n.machine.StepDown(false))
+	case zab.RoleEnded:
+		n.endRole(f)
+	}
+}
+
+// pauseClients makes the connections hold their writes, and tells the leader or follower once they do.
+func (n *node) pauseClients() {
+	for _, c := range n.conns {
+		if n.serving && !c.readOnly {
+			c.schedule(&c.fromServer, n.w.randUpTo(maxActorDelay), c.PauseWrites)
+		}
+	}
+	term := n.roleID
+	n.after(2*maxActorDelay, func() {
+		if n.roleID == term {
+			n.step(zab.ClientsPaused{})
+		}
+	})
+}
+
+// storeEpochHistory persists the history of leaders and their epochs that the server has received from its leader.
+func (n *node) storeEpochHistory(f zab.SetEpochHistory) {
+	n.w.interruptSync(n)
+	if n.maxVersion >= schema.ClusterVersionEpochHistory {
+		n.disk.ask(operation{kind: inheriting, history: f.History})
+	}
+}
+
+// readLog reads records from the disk for a learner.
+func (n *node) readLog(f zab.ReadLog) {
+	term := n.roleID
+	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
+		if n.roleID == term {
+			entries, trimmed := n.disk.read(f.After)
+			n.step(zab.LogRead{Peer: f.Peer, JoinID: f.JoinID, Entries: entries, Trimmed: trimmed})
+		}
+	})
+}
+
+// leaderReceived routes a peer's message on the leader: session requests to package sessions, all others to package
+// zab.
+func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
+	switch q := m.(type) {
+	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest:
+		n.handleSessionRequest(from, q)
+		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks {
+			// The hint that a learner forwarded the write affects only latency, and only if disks are slow.
+			n.step(zab.Forwarded{From: from})
+		}
+	case *peermsg.Ack:
+		n.w.checkAcked(n, from, q.JoinAttemptID, q.Zxid)
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+	case *peermsg.AckNewLeader:
+		n.w.checkAcked(n, from, q.JoinAttemptID, q.Zxid)
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+	default:
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+	}
+}
+
+// followerReceived routes a peer's message on a follower: session replies to package sessions, snapshot chunks to the
+// disk, and all others to package zab.
+func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
+	switch q := m.(type) {
+	case *peermsg.OpenSessionReply, *peermsg.SyncReply, *peermsg.SessionMovedNotice:
+		n.answered(q)
+	case *peermsg.Propose:
+		n.w.o.PlantedBug.onProposal(n)
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+	case *peermsg.SnapshotBegin:
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.receiving = n.receiving || q.JoinAttemptID == n.join
+	case *peermsg.SnapshotChunk:
+		n.snapshotChunkReceived(q)
+	default:
+		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+	}
+}

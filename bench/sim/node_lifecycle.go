@@ -1,0 +1,202 @@
+package sim
+
+import (
+	"time"
+
+	"troupe/cluster/election"
+	lifecycle "troupe/cluster/node"
+	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// drive performs the effects of package node, through the same driver as a real server.
+func (n *node) drive(effects []lifecycle.Effect) { lifecycle.PerformEffects(n.machine, n, effects) }
+
+// start sends the state machine its first event.
+func (n *node) start() {
+	n.started = true
+	n.drive(n.machine.Start(n.LocalState()))
+}
+
+// After implements lifecycle.Host.
+func (n *node) After(d time.Duration, event func() []lifecycle.Effect) {
+	n.after(d, func() { n.drive(event()) })
+}
+
+// FlushLog implements lifecycle.Host.
+func (n *node) FlushLog() {
+	if !n.w.o.PlantedBug.flushesFirst(n) {
+		n.after(0, func() { n.drive(n.machine.OnLogFlushed(n.stored())) })
+		return
+	}
+	n.disk.whenIdle(func() { n.drive(n.machine.OnLogFlushed(n.stored())) })
+}
+
+// ResetEpochs implements lifecycle.Host.
+func (n *node) ResetEpochs() {
+	d := n.stored()
+	d.ResetEpochs()
+	n.disk.current, n.disk.history, n.disk.ensemble, n.disk.logIntact = d.CurrentEpoch, d.History, d.ClusterID, d.LogIntact
+}
+
+// StartElection implements lifecycle.Host.
+func (n *node) StartElection(f lifecycle.StartElection) {
+	p := n.position()
+	n.tracef("starts an election: %+v, ineligible %v", p.LogPosition(), f.Ineligible)
+	n.elections = f.ElectionID
+	n.elect(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible, HasServed: f.HasServed})
+}
+
+// ReloadDiskState implements lifecycle.Host.
+func (n *node) ReloadDiskState(lifecycle.ReloadDiskState) {
+	p := n.position()
+	n.elect(election.PositionChanged{LogPosition: n.w.o.PlantedBug.logPosition(&p)})
+}
+
+// ResignLeadership implements lifecycle.Host.
+func (n *node) ResignLeadership() { n.elect(election.SteppedDown{}) }
+
+// StartRole implements lifecycle.Host.
+func (n *node) StartRole(f lifecycle.StartRole) { n.startRole(f.Leader, f.Joiners) }
+
+// Serve implements lifecycle.Host.
+func (n *node) Serve(lifecycle.Serve) { n.startServing() }
+
+// StopRole implements lifecycle.Host.
+func (n *node) StopRole(f lifecycle.StopRole) {
+	term := n.roleID
+	n.after(n.w.randUpTo(maxActorDelay), func() {
+		if n.roleID == term {
+			n.step(zab.Shutdown{Handover: f.Handover, Now: n.now()})
+		}
+	})
+}
+
+// Send implements lifecycle.Host.
+func (n *node) Send(f zab.Send) { n.send(f.To, f.Message) }
+
+// CloseLinksAndStop implements lifecycle.Host.
+func (n *node) CloseLinksAndStop() { n.disk.whenIdle(func() { n.crash(false) }) }
+
+// ReportUnresolvedDigestMismatch implements lifecycle.Host.
+func (n *node) ReportUnresolvedDigestMismatch(string) { n.w.result.DigestMismatchHalts = 1 }
+
+// ReportFenced implements lifecycle.Host.
+func (n *node) ReportFenced(f lifecycle.ReportFenced) {
+	n.w.result.FencedServers++
+	n.winner = f.Winner.Address
+	n.splitBrain("is fenced by", *f.Winner)
+}
+
+// ReportSplitBrain implements lifecycle.Host.
+func (n *node) ReportSplitBrain(f lifecycle.ReportSplitBrain) {
+	if n.conflict = f.Peer; f.Peer != nil {
+		n.splitBrain("reports a split brain with", *f.Peer)
+	}
+}
+
+// splitBrain is called when the server reports a split brain, which must not happen without an operator's mistake.
+func (n *node) splitBrain(what string, peer peermsg.SplitBrainInfo) {
+	n.tracef("%s %+v; it is %+v", what, peer, n.lineage())
+	if n.w.summarize("%v %s server %d at %s", n, what, peer.Server, peer.Address); n.w.o.Scenario != OperatorMistakes && n.w.o.PlantedBug == NoPlantedBug {
+		n.w.fail(NoSplitBrain, "%v %s server %d, although no operator has made a mistake", n, what, peer.Server)
+	}
+}
+
+// ReportAbsentVoters implements lifecycle.Host.
+func (n *node) ReportAbsentVoters(voters []wire.ServerID) {
+	n.tracef("has bootstrapped without %v", voters)
+}
+
+// startRole starts the leader or follower role.
+func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) {
+	n.roleID++
+	term := n.roleID
+	n.leaderID = who
+	n.flushing = false
+	p := n.w.params
+	if who == n.id {
+		n.tracef("leads")
+		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure(), MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "", ClusterVersion: n.maxVersion, ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
+			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: 3 * time.Second,
+			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
+		n.join, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
+		n.sessions.LocalSessions = n.local != nil
+		n.ended = make(map[wire.SessionID]bool)
+		n.w.history.elected(n)
+	} else {
+		n.tracef("follows %d", who)
+		n.join = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
+		n.follower = zab.NewFollower(zab.FollowerOptions{Self: n.id, Leader: who, Voter: n.servers().IsVoter(n.id),
+			JoinID: n.join, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout}, n.position(), n.w.o.PlantedBug.alterAttachedSessions(inOrder(n.responder.Sessions().AttachedSessions)))
+	}
+	n.clients = sessions.NewClients(n.join, n.local != nil)
+	n.step(zab.Start{Now: n.now()})
+	if n.follower != nil && n.streams[who] == nil {
+		n.step(zab.PeerDisconnected{Peer: who})
+	}
+	for _, j := range joiners {
+		if n.roleID == term {
+			n.forwardToRole(j.From, j.Info)
+		}
+	}
+}
+
+// serve is called when the leader or follower can serve clients.
+func (n *node) serve(e wire.Epoch) {
+	n.w.maybeCrash(n)
+	n.w.checkServe(n, e)
+	if n.servingPosition = (peermsg.LogPosition{CurrentEpoch: e, LastZxid: n.tree.AppliedZxid()}); n.leader != nil {
+		n.servingPosition.LastZxid = n.leader.LastProposed()
+		n.lead(e)
+	}
+	n.drive(n.machine.OnRoleServing())
+}
+
+// endRole handles the end of a role.
+func (n *node) endRole(o zab.RoleEnded) {
+	n.tracef("is over: %s", o.Reason)
+	n.w.checkRoleEnded(n, o)
+	var rest zab.RetainedState
+	if n.leader != nil {
+		rest = n.leader.RetainedState()
+	} else {
+		rest = n.follower.RetainedState()
+	}
+	n.tail = rest.UnappliedBatches
+	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion()) && n.w.o.PlantedBug == 0 {
+		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid, rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
+	}
+	n.created = append(n.created, n.clients.End()...)
+	n.roleID++
+	n.leader, n.follower, n.sessions, n.receiving = nil, nil, nil, false
+	n.probed, n.leaderID = nil, wire.Nobody
+	n.drive(n.machine.RoleEnded(o))
+}
+
+// Suspend implements lifecycle.Host. Clients stay connected, and their connections learn that the leader is lost.
+func (n *node) Suspend() {
+	for _, c := range n.conns {
+		if n.serving && !c.readOnly {
+			c.leaderLost()
+		}
+	}
+	n.serving = false
+}
+
+// shutDown shuts the server down gracefully.
+func (n *node) shutDown() {
+	n.tracef("retires")
+	n.drive(n.machine.Shutdown())
+}
+
+// maxVersionOf returns the highest cluster version that another server supports.
+func (n *node) maxVersionOf(id wire.ServerID) uint8 {
+	if n.w.o.Scenario == OperatorMistakes { // server ids are not unique in the operator scenario
+		return schema.MaxClusterVersion
+	}
+	return n.w.node(id).maxVersion
+}

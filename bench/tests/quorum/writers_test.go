@@ -1,0 +1,65 @@
+package quorum
+
+import (
+	"fmt"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/checks"
+	"troupe/bench/clients"
+)
+
+// load is the writers of a test.
+type load struct {
+	*clients.Load
+	e *ensemble
+}
+
+// load starts writers on all servers. Most of their writes have at least the given size.
+func (e *ensemble) load(writers, bytes int) *load {
+	e.Helper()
+	o := clients.Options{Servers: e.Addrs(0), Writers: writers, MaxInFlight: 8, PaddingBytes: bytes, LeaveSilentServers: true}
+	if minutes(e.T) == 0 {
+		o.ThinkTime = 10 * time.Millisecond // leaves CPU time to other tests
+	}
+	e.leader()
+	var l *clients.Load
+	e.retryOnConnectionLoss(func() (err error) {
+		o.Root = fmt.Sprintf("/load%d-", time.Now().UnixNano())
+		l, err = clients.Start(wait.WithTimeout(e.T, waitTimeout), o)
+		return err
+	})
+	e.Cleanup(l.Abandon)
+	return &load{l, e}
+}
+
+// awaitWrites waits until n more writes have been acknowledged.
+func (l *load) awaitWrites(n int64) {
+	l.e.Helper()
+	l.moreWithin(n, waitTimeout)
+}
+
+func (l *load) moreWithin(n int64, d time.Duration) {
+	l.e.Helper()
+	require.NoError(l.e.T, l.AwaitWrites(wait.WithTimeout(l.e.T, d), n))
+}
+
+// end stops the writers.
+func (l *load) end() {
+	l.e.Helper()
+	if err := l.Stop(); err != nil {
+		l.e.Error(err)
+	}
+}
+
+// checkAckedWrites checks that the tree has every acknowledged write.
+func (l *load) checkAckedWrites(tree clients.Tree) {
+	l.e.Helper()
+	for _, c := range checks.CheckWrites(l.RequestLogs(), tree) {
+		l.e.Error(c)
+	}
+	if l.e.Log(l.Load); l.AckedWrites() == 0 {
+		l.e.Error("the load made no progress")
+	}
+}

@@ -1,0 +1,129 @@
+package node
+
+import (
+	"slices"
+
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// LocalState describes a server's disk and configuration. The Machine's driver supplies it.
+type LocalState struct {
+	// AppliedZxid must be read before History, so that the epoch history includes the epoch of that zxid.
+	AppliedZxid, LastZxid wire.Zxid
+	CurrentEpoch          wire.Epoch
+	History               peermsg.EpochHistory
+	StoredClusterID       string // the cluster id on disk
+	LogIntact             bool
+	Imported              bool  // the data come from a backup or an import, with no write since
+	Znodes                int64 // number of znodes that clients have created
+	StandaloneLog         peermsg.LogFingerprint
+
+	Config        quorum.Config // the committed configuration
+	ConfigVersion wire.Zxid
+	Addresses     map[wire.ServerID]string // addresses of the configuration's members, and of this server
+}
+
+// Status is the in-memory part of what a server tells its peers about itself, such as whether it is serving or fenced.
+// It is immutable, so a driver may pass it to other goroutines.
+type Status struct {
+	self                     wire.ServerID
+	serving, leading, fenced bool
+	linked                   []wire.ServerID
+	seeds                    []string
+}
+
+// Status returns a snapshot of the Machine's current status.
+func (m *Machine) Status() Status {
+	s := Status{self: m.o.Self, serving: m.serving, leading: m.serving && m.leader == m.o.Self, fenced: m.fence != nil, seeds: m.seeds}
+	for id := range m.peers {
+		s.linked = append(s.linked, id)
+	}
+	return s
+}
+
+// Lineage returns the summary of this server's cluster id, history and configuration that it sends in handshakes and
+// probes, so that peers can detect a split brain.
+func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
+	l := peermsg.SplitBrainInfo{Server: s.self, Address: f.Addresses[s.self], AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(max(f.CurrentEpoch, f.LastZxid.Epoch())),
+		Znodes: f.Znodes, ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
+		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: isSoleQuorum(s.self, f.Config), Fenced: s.fenced}
+	for _, id := range f.Config.AllServers() {
+		l.Members = append(l.Members, f.Addresses[id])
+		if id == s.self || slices.Contains(s.linked, id) {
+			l.ConnectedMembers = append(l.ConnectedMembers, f.Addresses[id])
+		}
+	}
+	// Announce the cluster id only once a quorum has stored it.
+	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.IsSoleVoter)) {
+		l.ClusterID = f.StoredClusterID
+	}
+	if f.StoredClusterID == "" && f.LastZxid == f.StandaloneLog.Zxid {
+		l.StandaloneLog = f.StandaloneLog
+	}
+	return l
+}
+
+// isSoleQuorum reports whether a server's own vote is a quorum.
+func isSoleQuorum(self wire.ServerID, c quorum.Config) bool {
+	return len(c.Voters) > 0 && c.Quorum().IsQuorum(map[wire.ServerID]bool{self: true})
+}
+
+// historyUpTo returns the prefix of h that ends with the leader tenure in which z was written. Later tenures may have
+// been abandoned without committing anything.
+func historyUpTo(h peermsg.EpochHistory, z wire.Zxid) peermsg.EpochHistory {
+	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
+		h = h[:len(h)-1]
+	}
+	return h
+}
+
+// contains reports whether a log with history h that ends at last may contain the entry z of a log with history other.
+// If that cannot be decided, it returns true.
+func contains(h peermsg.EpochHistory, last wire.Zxid, other peermsg.EpochHistory, z wire.Zxid) bool {
+	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !historyUpTo(h, last).WasDiscardedByLaterLeader(z)
+}
+
+// diverged reports whether two members of one cluster have committed different entries, so that neither log is a prefix
+// of the other.
+func diverged(a, b peermsg.SplitBrainInfo) bool {
+	if a.AppliedZxid < b.AppliedZxid {
+		a, b = b, a
+	}
+	return !contains(a.EpochHistory, a.AppliedZxid, b.EpochHistory, b.AppliedZxid)
+}
+
+// lacksConfig reports whether a's log lacks b's committed configuration.
+func lacksConfig(a, b peermsg.SplitBrainInfo) bool {
+	last := a.LastZxid
+	if n := len(a.EpochHistory); a.Leading && n > 0 && b.ConfigVersion.Epoch() >= a.EpochHistory[n-1].First {
+		last = max(last, b.ConfigVersion) // followers may commit a leader's record before its own disk has it
+	}
+	// The first condition excludes a configuration restored from a backup, whose version is not the zxid of any record.
+	return contains(b.EpochHistory, b.AppliedZxid, b.EpochHistory, b.ConfigVersion) && !contains(a.EpochHistory, last, b.EpochHistory, b.ConfigVersion)
+}
+
+// lastSharedZxid returns a's last zxid under the last leader that both a and b have followed, or 0 if no such leader is
+// known. This distinguishes an original disk from its copy, which never has more records from that leader.
+func lastSharedZxid(a, b peermsg.SplitBrainInfo) wire.Zxid {
+	mine, theirs := historyUpTo(a.EpochHistory, a.AppliedZxid), historyUpTo(b.EpochHistory, b.AppliedZxid)
+	for i, t := range slices.Backward(mine) {
+		switch {
+		case t.Number == 0 || isEndMarker(mine, i) || !slices.Contains(theirs, t):
+		case i == len(mine)-1:
+			return a.AppliedZxid
+		case isEndMarker(mine, i+1):
+			return wire.Zxid(mine[i+1].Number)
+		default: // the same leader continued in a new epoch (epoch rollover)
+			return wire.Zxid(mine[i+1].First) << 32
+		}
+	}
+	return 0
+}
+
+// isEndMarker reports whether entry i of a history only marks the last zxid of the previous tenure, instead of starting a
+// tenure: see peermsg.EpochHistory.
+func isEndMarker(h peermsg.EpochHistory, i int) bool {
+	return i+1 < len(h) && h[i+1].First == h[i].First
+}

@@ -1,0 +1,205 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+const (
+	// discoverEvery is the interval between two probes of the discovery addresses. Together with the probe timeout, it
+	// bounds how long a split brain lasts once its two sides can reach each other.
+	discoverEvery = 4 * time.Second
+	// conflictTimeout is how long a split brain is still reported after it was last observed.
+	conflictTimeout = 3 * discoverEvery
+	// linkTimeout is how long a serving ensemble may answer this server's probes without linking to it, before this
+	// server concludes that it is not a member of that ensemble.
+	linkTimeout = 2 * discoverEvery
+	// maxAddresses bounds the discovery addresses, and the addresses learned from other servers, that are probed.
+	maxAddresses = 64
+)
+
+// ProbeInterval returns the interval at which a member probes the members that it has no link to.
+func ProbeInterval(tickTime time.Duration) time.Duration {
+	return min(max(tickTime, 200*time.Millisecond), time.Second)
+}
+
+// StartupProbeWait returns how long a server waits to be probed by existing members before it bootstraps, or leads as a sole
+// voter. It allows for one lost SYN.
+func StartupProbeWait(probeInterval time.Duration) time.Duration {
+	return 2*probeInterval + time.Second
+}
+
+// prober is the state of the probes of servers to which there is no link.
+type prober struct {
+	uptime       time.Duration // the server's uptime at the last Tick
+	nextDiscover time.Duration
+	discovering  bool
+	listening    bool                     // this sole voter waits to be probed by a possible ensemble before it leads
+	seeds        []string                 // the discovery addresses
+	suspects     map[string]time.Duration // addresses on the other side of a split brain, with when to stop probing
+	inFlight     map[string]bool
+
+	conflict      *peermsg.SplitBrainInfo // the other side of the reported split brain; nil if there is none
+	conflictUntil time.Duration
+	// excludedSince and excludedUntil span the time in which a serving ensemble has answered probes without linking to
+	// this server: see excluded.
+	excludedSince, excludedUntil time.Duration
+
+	superseded *peermsg.SplitBrainInfo // a peer whose committed configuration this server's log lacks
+	mismatched map[wire.ServerID]bool  // peers whose standalone data differ from this server's
+	identical  map[wire.ServerID]bool  // servers with the same standalone data
+}
+
+// Start starts the state machine. It must be the first event.
+func (m *Machine) Start(f LocalState) []Effect {
+	if m.o.ProbeInterval == 0 {
+		return []Effect{FlushLog{}}
+	}
+	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
+	// empty self-managed server has already waited before its bootstrap.
+	m.listening = m.o.Reconfig && isSoleQuorum(m.o.Self, f.Config) && f.LogIntact
+	return append([]Effect{FlushLog{}}, m.probe(f)...)
+}
+
+// Tick is the timer event that drives probing.
+func (m *Machine) Tick(f LocalState) (out []Effect) {
+	if m.stopped {
+		return nil
+	}
+	m.uptime += m.o.ProbeInterval
+	if m.listening && m.uptime >= StartupProbeWait(m.o.ProbeInterval) {
+		m.listening, out = false, m.restartIfIdle()
+	}
+	if m.conflict != nil && m.uptime > m.conflictUntil {
+		m.conflict, out = nil, append(out, ReportSplitBrain{})
+	}
+	maps.DeleteFunc(m.suspects, func(_ string, until time.Duration) bool { return m.uptime > until })
+	return slices.Concat(out, m.reportUnreachable(), m.probe(f))
+}
+
+// probe probes the unlinked members and the members of conflicting groups, and resolves the discovery addresses every
+// discoverEvery. While a member is missing, it resolves them on every tick: the member may be back at another address
+// without its data, where it waits only StartupProbeWait before it bootstraps.
+func (m *Machine) probe(f LocalState) []Effect {
+	self := m.Status().Lineage(f)
+	out := m.probeAll(self, slices.Concat(self.Members, slices.Sorted(maps.Keys(m.suspects))))
+	missing := len(self.ConnectedMembers) < len(self.Members)
+	if m.o.SelfManaged && !m.discovering && (missing || m.uptime >= m.nextDiscover) {
+		m.discovering, m.nextDiscover, out = true, m.uptime+discoverEvery, append(out, Discover{})
+	}
+	return append(out, NextTick{m.o.ProbeInterval})
+}
+
+func (m *Machine) probeAll(self peermsg.SplitBrainInfo, addresses []string) (out []Effect) {
+	for _, address := range addresses {
+		if address != self.Address && !slices.Contains(self.ConnectedMembers, address) && !m.inFlight[address] {
+			m.inFlight[address], out = true, append(out, Probe{address})
+		}
+	}
+	return out
+}
+
+// OnSeedsResolved probes the discovery addresses. If there are none, as after a failed lookup, it probes the last known
+// ones.
+func (m *Machine) OnSeedsResolved(f LocalState, addresses []string) []Effect {
+	if m.discovering = false; len(addresses) > 0 {
+		m.seeds = slices.Clone(addresses[:min(len(addresses), maxAddresses)])
+	}
+	return m.probeAll(m.Status().Lineage(f), m.seeds)
+}
+
+// OnProbeResult handles the reply to a split-brain probe that was sent to address. peer is nil if no member has
+// answered.
+func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.SplitBrainInfo) []Effect {
+	if delete(m.inFlight, address); peer == nil {
+		return nil
+	}
+	return m.OnPeerLineage(f, *peer, true)
+}
+
+// OnPeerLineage checks the cluster id, history and configuration that a peer has sent in a handshake or a probe.
+// trusted is true if the peer has authenticated or was dialed by this server. Only a trusted peer can make this server
+// dial further addresses.
+func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trusted bool) []Effect {
+	self := m.Status().Lineage(f)
+	verdict := m.o.CompareLineage(self, peer)
+	// A restored sole voter has no cluster id to compare until it has accepted a write. It must not start serving at the
+	// address of a member of an ensemble that serves other data.
+	if m.listening && f.Imported && peer.Serving && !SameCluster(ImportedClusterID, peer.ClusterID) && slices.Contains(peer.Members, self.Address) {
+		verdict = SplitBrainLost
+	}
+	if slices.Contains(f.Config.AllServers(), peer.Server) {
+		m.mismatched[peer.Server] = verdict == StandaloneDataMismatch
+		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
+			m.identical[peer.Server] = true
+		}
+	}
+	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address
+	// for a newer member with another id.
+	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
+	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == ConfigSuperseded) {
+		if m.uptime >= m.excludedUntil {
+			m.excludedSince = m.uptime
+		}
+		m.excludedUntil = m.uptime + conflictTimeout
+	}
+	if verdict >= SplitBrainWon && trusted { // probe the peer's whole group, which may not know of this server
+		for _, address := range peer.Members {
+			if _, known := m.suspects[address]; known || len(m.suspects) < maxAddresses {
+				m.suspects[address] = m.uptime + conflictTimeout
+			}
+		}
+	}
+	switch verdict {
+	case ConfigSuperseded:
+		return m.supersede(peer)
+	case SplitBrainWon:
+		return m.reportSplitBrain(peer)
+	case SplitBrainLost:
+		return m.Fence(Fence{Self: self, Winner: &peer})
+	}
+	return nil
+}
+
+// excluded reports whether a reachable ensemble has been serving without this server for linkTimeout, although their
+// histories do not conflict. This server's configuration then describes a group that no longer exists, so it would wait
+// forever.
+func (m *Machine) excluded() bool {
+	return m.uptime < m.excludedUntil && m.uptime >= m.excludedSince+linkTimeout
+}
+
+// supersede makes this server ineligible to lead, because peer has a newer configuration. The elector must resign
+// before the link to the peer is up, or the peer could follow this server.
+func (m *Machine) supersede(peer peermsg.SplitBrainInfo) []Effect {
+	known := m.superseded != nil
+	switch m.superseded = &peer; {
+	case m.leader == m.o.Self:
+		return []Effect{ResignLeadership{}, StopRole{}}
+	case known || !m.looking || m.halted:
+		return nil
+	}
+	m.elections++ // invalidates any election result that is still in flight
+	return []Effect{ResignLeadership{}, FlushLog{}}
+}
+
+// reportSplitBrain reports a split brain when it begins, and when the other group's state changes.
+func (m *Machine) reportSplitBrain(peer peermsg.SplitBrainInfo) []Effect {
+	m.conflictUntil = m.uptime + conflictTimeout
+	if was := m.conflict; was != nil && (was.Address != peer.Address || was.Fenced == peer.Fenced && was.Serving == peer.Serving) {
+		return nil
+	}
+	m.conflict = &peer
+	return []Effect{ReportSplitBrain{&peer}}
+}
+
+// restartIfIdle starts the election again, since this server may have become eligible.
+func (m *Machine) restartIfIdle() []Effect {
+	if m.hasRole() || m.halted {
+		return nil
+	}
+	return []Effect{FlushLog{}}
+}

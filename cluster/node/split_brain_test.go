@@ -1,0 +1,159 @@
+package node
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"troupe/cluster/quorum"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+var z = wire.MakeZxid
+
+// grownLineage describes server 2 of an ensemble that grew from server 1 alone, at zxid (1, 30).
+func grownLineage() peermsg.SplitBrainInfo {
+	return peermsg.SplitBrainInfo{Server: 2, Address: "b", ClusterID: "e", AppliedZxid: z(1, 50), LastZxid: z(1, 50), EpochHistory: peermsg.EpochHistory{}.AppendAfter(0, peermsg.LeaderTenure{First: 1, Number: 11}),
+		Znodes: 5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, ConnectedMembers: []string{"b", "c"}, Serving: true}
+}
+
+// snapshotLineage describes server 1 after a restore from a volume snapshot taken at zxid (1, 20).
+func snapshotLineage() peermsg.SplitBrainInfo {
+	l := grownLineage()
+	l.Server, l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Voters = 1, "a", z(1, 20), z(1, 20), 0, 1
+	l.Members, l.ConnectedMembers, l.Serving, l.IsSoleVoter = []string{"a"}, []string{"a"}, false, true
+	return l
+}
+
+func with(l peermsg.SplitBrainInfo, changes ...func(*peermsg.SplitBrainInfo)) peermsg.SplitBrainInfo {
+	for _, change := range changes {
+		change(&l)
+	}
+	return l
+}
+
+func TestCompareLineage_TwoServersReachTheSameSplitBrainVerdict(t *testing.T) {
+	serve := func(l *peermsg.SplitBrainInfo) {
+		l.EpochHistory, l.Serving, l.Leading = l.EpochHistory.AppendAfter(l.LastZxid, peermsg.LeaderTenure{First: 2, Number: 22}), true, true
+	}
+	write := func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.LastZxid = z(2, 9), z(2, 9) }
+	reconfigure := func(l *peermsg.SplitBrainInfo) { l.ConfigVersion, l.Voters = z(2, 3), 5 }
+	idle := func(l *peermsg.SplitBrainInfo) { l.Serving = false }
+	fence := func(l *peermsg.SplitBrainInfo) { l.Serving, l.Fenced = false, true }
+	foreign := func(l *peermsg.SplitBrainInfo) { l.ClusterID = "new" }
+	empty := func(l *peermsg.SplitBrainInfo) { l.Znodes = 0 }
+	elsewhere := func(l *peermsg.SplitBrainInfo) {
+		l.ClusterID, l.Address, l.Members, l.ConnectedMembers, l.Voters = "other", "x", []string{"x", "y"}, []string{"x", "y"}, 7
+	}
+	single := func(l *peermsg.SplitBrainInfo) {
+		l.Members, l.ConnectedMembers, l.Voters = []string{"x"}, []string{"x"}, 1
+	}
+	seeds := func(address string) func(*peermsg.SplitBrainInfo) {
+		return func(l *peermsg.SplitBrainInfo) { l.Seeds = []string{address} }
+	}
+	standalone := func(first, last uint64) peermsg.SplitBrainInfo {
+		return peermsg.SplitBrainInfo{StandaloneLog: peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: first, LastRecordHash: last}}
+	}
+	e, s := grownLineage(), snapshotLineage()
+	for name, c := range map[string]struct {
+		a, b         peermsg.SplitBrainInfo
+		wantA, wantB LineageVerdict
+	}{
+		"two members":                           {e, e, Compatible, Compatible},
+		"an old snapshot":                       {s, e, ConfigSuperseded, Compatible},
+		"that leads":                            {with(s, serve), e, ConfigSuperseded, Compatible},
+		"and has taken writes":                  {with(s, serve, write), e, SplitBrainLost, SplitBrainWon},
+		"and has grown larger":                  {with(s, serve, write, reconfigure), e, SplitBrainLost, SplitBrainWon},
+		"while the ensemble has no quorum":      {with(s, serve, write), with(e, idle), SplitBrainWon, SplitBrainWon},
+		"a fenced server never wins":            {with(s, serve, write), with(e, fence), SplitBrainWon, SplitBrainLost},
+		"a bootstrap at a member's address":     {with(s, serve, write, reconfigure, foreign), e, SplitBrainLost, SplitBrainWon},
+		"an unused one yields to the last copy": {with(s, foreign, empty), with(e, idle), SplitBrainLost, SplitBrainWon},
+		"a leftover server fences nobody":       {with(s, serve, write, foreign), with(e, idle), SplitBrainWon, SplitBrainWon},
+		"seeds that name another ensemble":      {with(e, elsewhere, single, seeds("a")), with(s, serve, write), SplitBrainLost, SplitBrainWon},
+		"the seeds of one member of several":    {with(e, elsewhere, single), with(e, seeds("x")), SplitBrainLost, SplitBrainWon},
+		"a clone of an idle sole voter":         {with(s, serve, write), with(s, func(l *peermsg.SplitBrainInfo) { l.Serving = true }), SplitBrainLost, SplitBrainWon},
+		"a leader whose disk lags": {with(e, func(l *peermsg.SplitBrainInfo) {
+			l.Leading, l.AppliedZxid, l.LastZxid, l.ConfigVersion = true, z(1, 29), z(1, 29), 0
+		}), e, Compatible, Compatible},
+		"copies of standalone data":      {standalone(1, 2), standalone(1, 2), Compatible, Compatible},
+		"other standalone data":          {standalone(1, 2), standalone(3, 0), StandaloneDataMismatch, StandaloneDataMismatch},
+		"copies that went on separately": {standalone(1, 2), standalone(1, 3), StandaloneDataMismatch, StandaloneDataMismatch},
+	} {
+		if a, b := CompareLineage(c.a, c.b), CompareLineage(c.b, c.a); a != c.wantA || b != c.wantB {
+			t.Errorf("%s: verdicts = %d and %d, want %d and %d", name, a, b, c.wantA, c.wantB)
+		}
+	}
+}
+
+func facts(voters ...wire.ServerID) LocalState {
+	return LocalState{Config: quorum.Config{Voters: voters}, Addresses: map[wire.ServerID]string{self: "self", 1: "a", 2: "b"}}
+}
+
+func TestSoleVoter_ProbesForAnEnsembleBeforeLeading(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second, Reconfig: true}), t}, facts(self)
+	f.LogIntact = true
+	s.does(s.Start(f), FlushLog{}, NextTick{time.Second})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 1, Disk: whole, Ineligible: true})
+	s.Tick(f)
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.does(s.Tick(f), FlushLog{}, NextTick{time.Second})
+	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 2, Disk: whole})
+}
+
+func TestProbe_TargetsOnlyDisconnectedMembersWithOneProbeInFlight(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second}), t}, facts(1, 2, self)
+	s.PeerConnected(1)
+	s.does(s.Start(f), FlushLog{}, Probe{"b"}, NextTick{time.Second})
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.OnProbeResult(f, "b", nil)
+	s.does(s.Tick(f), Probe{"b"}, NextTick{time.Second})
+}
+
+func TestProbe_DiscoversAtEveryTickWhileAMemberIsMissing(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second, SelfManaged: true}), t}, facts(1, self)
+	s.PeerConnected(1)
+	s.does(s.Start(f), FlushLog{}, Discover{}, NextTick{time.Second})
+	s.OnSeedsResolved(f, nil)
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.PeerDisconnected(1)
+	s.does(s.Tick(f), Probe{"a"}, Discover{}, NextTick{time.Second})
+	s.does(s.Tick(f), NextTick{time.Second}) // no new probe or lookup starts while the previous ones are in flight
+}
+
+func TestBootstrap_WarnsOnlyOfVotersStillUnreachableAfterInitLimit(t *testing.T) {
+	for _, answers := range []bool{true, false} {
+		m, f := New(Options{Self: self, ProbeInterval: time.Second, InitTimeout: 10 * time.Second}), facts(1, 2, self)
+		m.Received(1, &peermsg.Notification{})
+		got := m.recordEmptyBootstrap(f)
+		if answers {
+			m.Received(2, &peermsg.Notification{})
+		}
+		for range 20 {
+			got = append(got, slices.DeleteFunc(m.Tick(f), func(e Effect) bool { _, is := e.(ReportAbsentVoters); return !is })...)
+		}
+		want := []Effect{ReportAbsentVoters{[]wire.ServerID{2}}}
+		if answers {
+			want = nil
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("server 2 answers a moment late: %t; effects = %v, want %v", answers, got, want)
+		}
+	}
+}
+
+func TestStandaloneData_AreReplacedUnlessTheyMatchTheLeader(t *testing.T) {
+	for _, identical := range []bool{true, false} {
+		m, f := New(Options{Self: self}), facts(1, 2, self)
+		f.LastZxid, f.StandaloneLog = 3, peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 1, LastRecordHash: 2}
+		if identical {
+			m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: other, StandaloneLog: f.StandaloneLog}, false)
+		}
+		m.OnLogFlushed(zab.DiskState{LastZxid: 3, LogIntact: true})
+		if m.Elected(1, other); m.NeedSnapshot() == identical {
+			t.Errorf("identical data: %t; NeedSnapshot = %t, want %t", identical, identical, !identical)
+		}
+	}
+}

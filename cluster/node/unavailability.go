@@ -1,0 +1,128 @@
+package node
+
+import (
+	"maps"
+	"slices"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// UnavailableCause is why a member is unavailable. For each cause, package reason has a message with a remedy, which
+// the simulator's operator also follows.
+type UnavailableCause int
+
+// The causes of unavailability.
+const (
+	Electing               UnavailableCause = iota // a quorum is reachable, and has not elected a leader yet
+	Syncing                                        // the leader has not brought this server up to date yet
+	ProbingForEnsemble                             // a sole voter waits to be probed by a possible ensemble
+	NoQuorum                                       // too few voters are reachable
+	NotMember                                      // too few voters are reachable, and this server is not in its own configuration
+	QuorumDataLost                                 // too few of the reachable voters have their data
+	FormerQuorumLost                               // the voters are a quorum of the edited zoo.cfg, but not of the old one
+	LeaderUnreachable                              // the others have a leader, to which this server has no link
+	Removed                                        // an ensemble is serving, and its membership does not list this server
+	LogsDiverged                                   // a quorum would need servers that have committed different writes
+	DigestMismatch                                 // digest mismatch: no quorum has the same tree
+	StandaloneDataDiffers                          // a voter has different standalone data
+	StandaloneDataRejected                         // the leader does not accept this server's standalone data
+	StaleConfig                                    // another member has a later configuration
+	JoinOnly                                       // this server is empty, and must not bootstrap
+	Fenced                                         // this server has lost a split brain
+)
+
+// maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
+// data as the cause.
+const maxRejections = 4
+
+// Diagnosis says why a member is unavailable.
+type Diagnosis struct {
+	UnavailableCause         UnavailableCause
+	Unreachable, EmptyVoters []wire.ServerID // the voters that are unreachable, and the reachable ones without their data
+	QuorumSize               int             // 0 if groups, weights or former configurations apply
+	MissingFormerVoters      []wire.ServerID // for FormerQuorumLost: the absent previous voters
+	Leader                   wire.ServerID
+	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers and StandaloneDataRejected
+	Address                  string        // address of the member with the later configuration, for StaleConfig
+}
+
+// Diagnose returns why this server is unavailable. p is its log position and configuration.
+func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
+	servers := p.LatestConfig()
+	d := Diagnosis{Leader: wire.Nobody}
+	if !servers.Groups.IsHierarchical() && servers.Former == nil {
+		d.QuorumSize = len(servers.AllVoters())/2 + 1
+	}
+	reached, whole := make(map[wire.ServerID]bool), make(map[wire.ServerID]bool)
+	for _, id := range servers.AllVoters() {
+		switch n := m.peers[id]; {
+		case id != m.o.Self && n == nil:
+			if d.Unreachable = append(d.Unreachable, id); m.mismatched[id] {
+				d.UnavailableCause, d.Peer = StandaloneDataDiffers, id
+			}
+		case id == m.o.Self && p.LostLog, id != m.o.Self && n.LostLog:
+			d.EmptyVoters, reached[id] = append(d.EmptyVoters, id), true
+		default:
+			reached[id], whole[id] = true, true
+		}
+	}
+	quorum, settled := servers.Quorum(), servers.WithoutFormerConfigs().Quorum()
+	switch {
+	case m.fence != nil:
+		d.UnavailableCause = Fenced
+	case m.halted:
+		d.UnavailableCause = DigestMismatch
+	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
+	case m.excluded():
+		d.UnavailableCause = Removed
+	case servers.Former != nil && !quorum.IsQuorum(reached) && settled.IsQuorum(reached):
+		d.UnavailableCause, d.MissingFormerVoters = FormerQuorumLost, d.Unreachable
+	case servers.Former != nil && !quorum.IsQuorum(whole) && settled.IsQuorum(whole):
+		d.UnavailableCause, d.MissingFormerVoters = FormerQuorumLost, slices.Concat(d.Unreachable, d.EmptyVoters)
+	case !quorum.IsQuorum(reached) && !slices.Contains(servers.AllServers(), m.o.Self):
+		d.UnavailableCause = NotMember
+	case !quorum.IsQuorum(reached):
+		d.UnavailableCause = NoQuorum
+	case len(whole) > 0 && !quorum.IsQuorum(whole):
+		d.UnavailableCause = QuorumDataLost
+	default:
+		m.diagnoseElection(&d)
+	}
+	return d
+}
+
+// diagnoseElection completes a diagnosis for a server that reaches a quorum.
+func (m *Machine) diagnoseElection(d *Diagnosis) {
+	for _, id := range slices.Sorted(maps.Keys(m.peers)) {
+		if n := m.peers[id]; n != nil && n.State != peermsg.Looking && n.Leader != wire.Nobody && n.Leader != m.o.Self && m.peers[n.Leader] == nil {
+			d.Leader = n.Leader
+		}
+	}
+	switch {
+	case m.rejections >= maxRejections:
+		d.UnavailableCause, d.Peer, d.Leader = StandaloneDataRejected, m.rejectedBy, wire.Nobody
+	// This server's imported data has been rejected repeatedly. The leader may replace such data only if it has a
+	// quorum without this server, so report what that quorum lacks.
+	case m.disk.Imported && m.failed >= maxRejections && len(d.Unreachable) > 0:
+		d.UnavailableCause, d.Leader = NoQuorum, wire.Nobody
+	case m.disk.Imported && m.failed >= maxRejections && len(d.EmptyVoters) > 0:
+		d.UnavailableCause, d.Leader = QuorumDataLost, wire.Nobody
+	case m.diverged:
+		d.UnavailableCause, d.Leader = LogsDiverged, wire.Nobody
+	case m.hasRole():
+		d.UnavailableCause, d.Leader = Syncing, m.leader
+	// The leader is reachable but has not linked to this server, although it dials all its members.
+	case d.Leader != wire.Nobody && !slices.Contains(d.Unreachable, d.Leader):
+		d.UnavailableCause = Removed
+	case d.Leader != wire.Nobody:
+		d.UnavailableCause = LeaderUnreachable
+	case m.superseded != nil:
+		d.UnavailableCause, d.Address = StaleConfig, m.superseded.Address
+	case m.listening:
+		d.UnavailableCause = ProbingForEnsemble
+	case m.joinsOnly():
+		d.UnavailableCause = JoinOnly
+	}
+}

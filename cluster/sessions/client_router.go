@@ -1,0 +1,109 @@
+package sessions
+
+import (
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// Clients handles the session requests of a server's own clients: it answers those for local sessions and forwards the
+// rest to the leader. It lives as long as one leader or follower role. After End it does nothing; connections close, or
+// retry with the next role.
+//
+// A role starts without the server's local sessions, because read-only mode may still be using them. OwnLocalSessions
+// hands them over before the first client request. Until then, committed records may upgrade some of them, so Clients
+// collects the ids of created sessions for OwnLocalSessions. If the role ends first, End returns these ids.
+type Clients struct {
+	*Forwarder
+	local   *Local           // nil unless this role owns the server's local sessions
+	awaits  bool             // the server has local sessions, which this role has not been given yet
+	created []wire.SessionID // sessions created before this role was given the local sessions
+	over    bool
+}
+
+// NewClients returns the Clients for one attempt to join a leader. If the server has local sessions enabled,
+// OwnLocalSessions must be called.
+func NewClients(join peermsg.JoinAttemptID, localSessionsEnabled bool) *Clients {
+	return &Clients{Forwarder: NewForwarder(join), awaits: localSessionsEnabled}
+}
+
+// OwnLocalSessions takes over the server's local sessions when the server starts serving. It returns false and does
+// nothing if this role already owns them or has ended.
+func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
+	if !c.awaits {
+		return false
+	}
+	local.MarkGlobal(c.created)
+	local.resume(now)
+	c.local, c.awaits, c.created = local, false, nil
+	return true
+}
+
+// End releases the local sessions and drops the pending requests. If OwnLocalSessions was never called, it returns the
+// sessions created meanwhile, which must be passed to Local.MarkGlobal before the next OwnLocalSessions.
+func (c *Clients) End() (created []wire.SessionID) {
+	c.Forwarder.End()
+	created = c.created
+	c.local, c.awaits, c.created, c.over = nil, false, nil, true
+	return created
+}
+
+// Admit attaches a connection to a session. It returns either the answer or a request for the leader. The second
+// argument is the cluster version of the last record applied here. If local sessions are enabled, new sessions are
+// local only from schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
+func (c *Clients) Admit(q *Admit, clusterVersion uint8, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
+	switch {
+	case c.over:
+		return nil, nil
+	case c.local != nil:
+		if a := c.local.Admit(q, clusterVersion >= schema.ClusterVersionLocalSessions, now); a != nil {
+			return a, nil
+		}
+	case q.PasswordUnverified:
+		return RefuseSession{q.Conn}, nil
+	}
+	return nil, c.Forwarder.Admit(q)
+}
+
+// FilterWrites returns the records to send to the leader for one connection's writes.
+func (c *Clients) FilterWrites(requests []schema.Record) []schema.Record {
+	switch {
+	case c.over:
+		return nil
+	case c.local == nil:
+		return requests
+	}
+	return c.local.FilterWrites(requests)
+}
+
+// OnCommitted completes the upgrades of local sessions to global ones. It must be called with every committed record,
+// before the tree applies it.
+func (c *Clients) OnCommitted(records []schema.Record) {
+	switch {
+	case c.local != nil:
+		c.local.OnCommitted(records)
+	case c.awaits:
+		for i := range records {
+			if r := &records[i]; r.Op == wire.OpCreateSession {
+				c.created = append(c.created, r.Session)
+			}
+		}
+	}
+}
+
+// Touch restarts a local session's timeout. It returns false for other sessions, whose activity must be reported to the
+// leader.
+func (c *Clients) Touch(id wire.SessionID, now time.Duration) bool {
+	return c.over || c.local != nil && c.local.Touch(id, now)
+}
+
+// Tick advances the clock and returns the expired local sessions. None expires before this server is serving, because
+// its client cannot reconnect until then.
+func (c *Clients) Tick(now time.Duration) []wire.SessionID {
+	if c.local == nil {
+		return nil
+	}
+	return c.local.Tick(now)
+}

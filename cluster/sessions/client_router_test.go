@@ -1,0 +1,157 @@
+package sessions
+
+import (
+	"testing"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// TestClients_RouteLocalAndGlobalSessions: the server handles its local sessions itself, and forwards all others to the
+// leader. After End it answers nothing, since the session may continue under the next leader.
+func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
+	const inForce = schema.ClusterVersionLocalSessions
+	local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
+	c := NewClients(7, true)
+	c.OwnLocalSessions(local, 0)
+	a, ask := c.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, inForce, 0)
+	mine, ok := a.(Attach)
+	if !ok || ask != nil {
+		t.Fatalf("new session: answer = %+v, forwarded = %+v; want a local Attach", a, ask)
+	}
+	write := schema.Record{Op: wire.OpSetData, Session: mine.Session, SessionGeneration: mine.Generation, Flags: schema.FlagLocalSession}
+	for name, x := range map[string]struct {
+		clients *Clients
+		q       Admit
+		inForce uint8
+		asks    bool
+		answer  Answer
+	}{
+		"new, under rules without local sessions": {c, Admit{}, inForce - 1, true, nil},
+		"of the ensemble":                         {c, Admit{Session: 8}, inForce, true, nil},
+		"unknown everywhere":                      {c, Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
+		"new, without local sessions":             {NewClients(7, false), Admit{}, inForce, true, nil},
+		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
+	} {
+		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinAttemptID != 7 {
+			t.Errorf("%s: got answer %+v and forwarded request %+v, want answer %+v and forwarded = %t", name, a, ask, x.answer, x.asks)
+		}
+	}
+	if n := len(c.FilterWrites([]schema.Record{write})); n != 1 || !c.Touch(mine.Session, 0) || c.Touch(8, 0) {
+		t.Errorf("%d writes were forwarded, want 1; or Touch confused local and global sessions", n)
+	}
+	c.End()
+	for _, unchecked := range []bool{false, true} {
+		q := &Admit{Session: mine.Session, Password: []byte("a"), PasswordUnverified: unchecked}
+		if a, ask := c.Admit(q, inForce, 0); a != nil || ask != nil {
+			t.Errorf("after End: answer = %+v, forwarded = %+v; want neither", a, ask)
+		}
+	}
+	if n := len(c.FilterWrites([]schema.Record{write})); n != 0 || !c.Touch(8, 0) {
+		t.Errorf("after End: %d writes were forwarded, want 0; or Touch returned false", n)
+	}
+	next := NewClients(8, true)
+	if over := next.Tick(time.Hour); len(over) != 0 {
+		t.Errorf("sessions %v expired before the server was serving", over)
+	}
+	next.OwnLocalSessions(local, 0)
+	over := 0
+	for now := time.Duration(0); now < 3*time.Second; now += 100 * time.Millisecond {
+		over += len(next.Tick(now))
+	}
+	if over != 1 {
+		t.Errorf("%d sessions expired, want 1", over)
+	}
+}
+
+// TestClients_UpgradedSessionDoesNotBecomeLocalAgain: the leader fails during the upgrade of a local session. If the
+// upgrade has committed by the time this server serves again, under whichever leader, the session must not become local
+// again.
+func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
+	const inForce = schema.ClusterVersionLocalSessions
+	for name, x := range map[string]struct{ earlier, present bool }{
+		"not created":                              {false, false},
+		"created in the term that serves":          {false, true},
+		"created in a term that ended before that": {true, false},
+	} {
+		local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
+		first := NewClients(7, true)
+		first.OwnLocalSessions(local, 0)
+		answer, _ := first.Admit(&Admit{TimeoutMillis: 60_000, Password: []byte("a")}, inForce, 0)
+		s := answer.(Attach)
+		ephemeral := schema.Record{Op: wire.OpCreate, Session: s.Session, SessionGeneration: s.Generation}
+		if passed := first.FilterWrites([]schema.Record{ephemeral}); len(passed) != 2 || passed[0].Op != wire.OpCreateSession {
+			t.Fatalf("%s: forwarded %+v, want a CreateSession and the write", name, passed)
+		}
+		if rest := first.End(); len(rest) != 0 {
+			t.Errorf("%s: End returned %v, want nothing from a role that owned the local sessions", name, rest)
+		}
+
+		created := []schema.Record{{Op: wire.OpSetData, Session: 8}, {Op: wire.OpCreateSession, Session: s.Session}}
+		short, next := NewClients(8, true), NewClients(9, true)
+		if x.earlier {
+			short.OnCommitted(created)
+		}
+		local.MarkGlobal(short.End())
+		if short.OwnLocalSessions(local, 0) {
+			t.Errorf("%s: OwnLocalSessions succeeded after End", name)
+		}
+		if x.present {
+			next.OnCommitted(created)
+		}
+		if !next.OwnLocalSessions(local, 0) || next.OwnLocalSessions(local, 0) {
+			t.Errorf("%s: OwnLocalSessions of the next role did not succeed exactly once", name)
+		}
+		back := &Admit{Session: s.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
+		answer, _ = next.Admit(back, inForce, 0)
+		if _, attached := answer.(Attach); attached == (x.earlier || x.present) {
+			t.Errorf("%s: got answer %+v, want attached = %t", name, answer, !attached)
+		}
+	}
+}
+
+// versions is a fake Learners with a settable highest supported cluster version and applied cluster version.
+type versions struct {
+	learners
+	supportedVersion, applied *uint8
+}
+
+func (v versions) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerID) {
+	return *v.supportedVersion, nil, nil
+}
+func (v versions) AppliedClusterVersion() uint8 { return *v.applied }
+
+// TestLeader_RaisesClusterVersionWhenIdle: a single no-op record activates the cluster version for local sessions once
+// all members support it.
+func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
+	supportedVersion, inForce := uint8(schema.ClusterVersionLocalSessions-1), uint8(schema.ClusterVersionLocalSessions-1)
+	servers := versions{supportedVersion: &supportedVersion, applied: &inForce}
+	begin := func(local bool) (*Leader, []Effect) {
+		l := NewLeader(1, servers)
+		l.LocalSessions = local
+		if early := l.RaiseClusterVersion(nil); len(early) != 0 {
+			t.Errorf("effects before Begin = %+v, want none", early)
+		}
+		return l, l.Initialize(SessionList{Epoch: 1, TickInterval: time.Second}, 0, nil)
+	}
+	l, out := begin(true)
+	if out = l.RaiseClusterVersion(out); len(out) != 0 {
+		t.Errorf("effects before all servers support the version = %+v, want none", out)
+	}
+	supportedVersion++
+	out = l.RaiseClusterVersion(l.RaiseClusterVersion(nil))
+	if o, ok := out[0].(Propose); !ok || len(out) != 1 || len(o.Requests) != 1 || o.Requests[0].Op != wire.OpError {
+		t.Errorf("effects = %+v, want the proposal of one no-op record", out)
+	}
+	if _, out := begin(false); len(out) != 0 {
+		t.Errorf("effects without local sessions = %+v, want none", out)
+	}
+	if _, out := begin(true); len(out) != 1 {
+		t.Errorf("effects under the next leader = %+v, want one proposal", out)
+	}
+	inForce++
+	if _, out := begin(true); len(out) != 0 {
+		t.Errorf("effects once the version is active = %+v, want none", out)
+	}
+}

@@ -1,0 +1,99 @@
+package zab
+
+import (
+	"testing"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// pinningInfo returns the FollowerInfo of a voter that runs this release with upgrade.autoFinalize=false.
+func pinningInfo(id wire.ServerID, p Position) *peermsg.FollowerInfo {
+	m := infoWithVersion(id, p, true, schema.MaxClusterVersion)
+	m.BlocksAutoFinalize = true
+	return m
+}
+
+func (r *leaderFixture) finalizes() uint8 {
+	r.t.Helper()
+	r.step(Submit{Requests: []schema.Record{FinalizeUpgradeRequest()}})
+	a := firstEffect[Append](r.step(Flush{}).out)
+	if a == nil {
+		r.t.Fatalf("effects = %v, want an Append", r.out)
+	}
+	r.logged()
+	return a.Batch.clusterVersion()
+}
+
+func TestClusterVersion_IsPinnedUntilFinalizedIfAnyMemberDisablesAutoFinalize(t *testing.T) {
+	for _, holder := range []string{"leader", "follower"} {
+		for _, from := range []uint8{schema.ClusterVersionFirst, schema.ClusterVersionOfPreviousRelease} {
+			p := history(5, 5)
+			p.ClusterVersion = from
+			r := lead(t, 3, p)
+			r.l.o.PinClusterVersion = holder == "leader"
+			r.joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p)
+			third := pinningInfo(3, p)
+			third.BlocksAutoFinalize = holder == "follower"
+			r.joins(third, p)
+			if got := r.proposes(); got != from {
+				t.Errorf("held by the %s: cluster version = %d, want %d", holder, got, from)
+			}
+			if got := r.l.version.supportedByConnected(); got != from {
+				t.Errorf("held by the %s: cluster version for a reconfig = %d, want %d", holder, got, from)
+			}
+			r.logged()
+			if got := r.finalizes(); got != schema.MaxClusterVersion {
+				t.Errorf("held by the %s: cluster version after finalize = %d, want %d", holder, got, schema.MaxClusterVersion)
+			}
+		}
+	}
+}
+
+func TestHold_FinalizeHasNoEffectUnlessAllMembersAreUpgraded(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p)
+	r.joins(pinningInfo(2, p), p)
+	if got := r.finalizes(); got != schema.ClusterVersionFirst {
+		t.Errorf("server 3 is down: cluster version = %d, want %d", got, schema.ClusterVersionFirst)
+	}
+	r.joins(infoWithVersion(3, p, true, schema.ClusterVersionOfPreviousRelease), p)
+	if got := r.finalizes(); got != schema.ClusterVersionFirst {
+		t.Errorf("server 3 runs the previous release: cluster version = %d, want %d", got, schema.ClusterVersionFirst)
+	}
+	r.step(PeerDisconnected{3})
+	r.joins(pinningInfo(3, p), p)
+	if got := r.proposes(); got != schema.ClusterVersionFirst {
+		t.Errorf("a refused finalize took effect later: cluster version = %d, want %d", got, schema.ClusterVersionFirst)
+	}
+}
+
+func TestHold_NewEnsembleStartsAtThePreviousReleasesVersion(t *testing.T) {
+	l := NewLeader(Options{Self: 1, PinClusterVersion: true}, Position{Config: lead(t, 1, history(5, 5)).l.config})
+	if l.version.raise(); l.version.active != schema.ClusterVersionOfPreviousRelease {
+		t.Errorf("cluster version = %d, want %d", l.version.active, schema.ClusterVersionOfPreviousRelease)
+	}
+}
+
+func TestTransferLeadership_OnlyToAServingVoter(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p)
+	r.joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p)
+	for to, want := range map[wire.ServerID]bool{1: false, 2: true, 3: false, 9: false} {
+		if got := firstEffect[StepDown](r.step(TransferLeadership{to}).out) != nil; got != want {
+			t.Errorf("transfer to server %d started = %t, want %t", to, got, want)
+		}
+	}
+}
+
+func TestProgress_IsSentAtOnceWhenALearnerIsLost(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p)
+	r.joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p)
+	r.joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
+	r.step(PeerDisconnected{3})
+	if m, sent := told[*peermsg.ProgressReport](r.step(Flush{}).out, 2); !sent || len(m.Learners) != 1 {
+		t.Errorf("effects = %v, want a progress report without server 3", r.out)
+	}
+}

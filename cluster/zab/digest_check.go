@@ -1,0 +1,100 @@
+package zab
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// digestChecker compares the digests of the servers' trees, and disconnects the servers whose digest differs from the
+// quorum's.
+type digestChecker struct {
+	*tenure
+
+	probe *probe // the latest comparison, or nil
+}
+
+// probe is a comparison of the servers' trees at one zxid, by their digests.
+type probe struct {
+	zxid  wire.Zxid
+	value uint64
+}
+
+// onOwnDigest asks all servers for their digest at the same zxid.
+func (d *digestChecker) onOwnDigest(e OwnDigest, out []Effect) []Effect {
+	if d.phase != broadcasting {
+		return out
+	}
+	d.probe = &probe{e.Zxid, e.Value}
+	for _, id := range d.order {
+		n := d.learners[id]
+		if n.digest = nil; n.stage == serving {
+			out = append(out, Send{id, &peermsg.DigestRequest{JoinAttemptID: n.join, Zxid: e.Zxid}})
+		}
+	}
+	return out
+}
+
+func (d *digestChecker) onDigest(n *learner, m *peermsg.Digest, out []Effect) []Effect {
+	if d.probe == nil || m.Zxid != d.probe.zxid || n.stage != serving {
+		return out
+	}
+	n.digest = &m.Value
+	return d.compare(out)
+}
+
+// compare finds the digest on which a quorum agrees. Servers with a different digest must replace their tree with a
+// snapshot. If no digest has a quorum, all servers stop serving and keep their trees.
+func (d *digestChecker) compare(out []Effect) []Effect {
+	equals := map[uint64]map[wire.ServerID]bool{d.probe.value: {d.o.Self: true}}
+	missing := false
+	for _, id := range d.order {
+		n := d.learners[id]
+		switch {
+		case !n.voter || n.stage != serving:
+		case n.digest == nil:
+			missing = true
+		default:
+			if equals[*n.digest] == nil {
+				equals[*n.digest] = make(map[wire.ServerID]bool)
+			}
+			equals[*n.digest][id] = true
+		}
+	}
+	for _, value := range slices.Sorted(maps.Keys(equals)) {
+		if d.quorum.IsQuorum(equals[value]) {
+			return d.disconnectMismatched(value, out)
+		}
+	}
+	if missing || len(equals) == 1 {
+		return out
+	}
+	for _, id := range d.order {
+		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].join, Zxid: d.probe.zxid, Value: d.probe.value, NoQuorum: true}})
+	}
+	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.probe.zxid, d.probe.value), Halt: true}, out)
+}
+
+// disconnectMismatched disconnects the servers whose digest differs from the quorum's; they rejoin and get a snapshot. If the leader's
+// own digest differs, it steps down.
+func (d *digestChecker) disconnectMismatched(right uint64, out []Effect) []Effect {
+	if d.probe.value != right {
+		return d.end(RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
+			d.probe.zxid, d.probe.value, right)}, out)
+	}
+	for _, id := range slices.Clone(d.order) {
+		n := d.learners[id]
+		if n == nil || n.digest == nil || *n.digest == right {
+			continue
+		}
+		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: n.join, Zxid: d.probe.zxid, Value: right}})
+		out = d.onDisconnected(id, out)
+		if d.phase == ended {
+			return out
+		}
+	}
+	return out
+}

@@ -1,0 +1,118 @@
+package zab
+
+import (
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A retiring leader drops the writes that reach it, and their clients are disconnected because the outcome is unknown to
+// their server. So before a planned step-down, the leader has every server hold new writes for the next leader, and
+// keeps proposing until all have confirmed that they forward no more. Safety does not depend on the pause: until it
+// retires, the leader is an ordinary leader, and a held write has never been sent.
+//
+// The pause leaves no trace in the log, so it does not wait for a cluster version: the leader asks every learner whose
+// release understands PauseWrites. A learner of an earlier release keeps forwarding writes until the leader retires.
+//
+// Invariant: a pause is never cancelled. The leader retires within pauseTimeout, and the pause ends with each server's
+// role.
+
+// pauseTimeout is how long a leader waits for all servers to confirm the pause.
+const pauseTimeout = 500 * time.Millisecond
+
+// PauseClients makes this server's connections hold new writes until the role has ended; answered by ClientsPaused.
+type PauseClients struct{}
+
+func (PauseClients) effect() {}
+
+// ClientsPaused says that all writes that this server's connections sent before the pause have been submitted or
+// forwarded.
+type ClientsPaused struct{}
+
+func (ClientsPaused) event() {}
+
+// handover is the state of the pause that precedes a planned step-down.
+type handover struct {
+	started    bool
+	deadline   time.Duration
+	selfPaused bool   // this server's own connections have paused
+	timedOut   bool   // the leader has stepped down before all servers confirmed the pause
+	lastRound  uint64 // the heartbeat round that confirms delivery of the last commit; 0 before it starts
+}
+
+// pauseState says how far a learner has got with pausing its clients' writes before the leader steps down.
+type pauseState int
+
+const (
+	notPaused pauseState = iota
+	pauseRequested
+	pauseConfirmed
+)
+
+// PausesWrites reports whether a server that supports cluster versions up to maxVersion takes part in the pause.
+func PausesWrites(maxVersion uint8) bool {
+	return maxVersion >= peermsg.MinClusterVersion(&peermsg.PauseWrites{})
+}
+
+// startHandover begins a planned step-down. Without a serving learner there is no next leader to hold writes for, and
+// the leader retires at once.
+func (t *tenure) startHandover(out []Effect) []Effect {
+	switch {
+	case t.handover.started:
+		return out
+	case len(t.present()) == 1 || !PausesWrites(t.o.ClusterVersion):
+		t.retire()
+		return out
+	}
+	t.handover = handover{started: true, deadline: t.now + pauseTimeout}
+	return append(out, PauseClients{}, FlushWithin{Delay: pauseTimeout, Timer: PauseTimer})
+}
+
+// retire stops accepting requests. The role ends once everything proposed is committed.
+func (t *tenure) retire() { t.phase, t.retiredAt = retiring, t.now }
+
+// continueHandover asks the serving learners to pause, including any that have joined meanwhile. It retires once all
+// servers have confirmed and their requests have been proposed, or the deadline has passed.
+func (l *Leader) continueHandover(out []Effect) []Effect {
+	if !l.handover.started || l.phase != broadcasting {
+		return out
+	}
+	confirmed := l.handover.selfPaused && len(l.pipeline.stalled) == 0
+	for _, id := range l.order {
+		n := l.learners[id]
+		if n.stage != serving || !PausesWrites(n.info.ClusterVersion) {
+			continue
+		}
+		if n.pause == notPaused {
+			n.pause = pauseRequested
+			out = append(out, Send{id, &peermsg.PauseWrites{JoinAttemptID: n.join}})
+		}
+		confirmed = confirmed && n.pause == pauseConfirmed
+	}
+	if !confirmed && l.now < l.handover.deadline {
+		return out
+	}
+	l.retire()
+	l.handover.timedOut = !confirmed
+	return append(out, FlushWithin{Timer: PauseTimer}) // the pending batch may have been waiting for more requests
+}
+
+// confirmLastCommit reports whether every serving learner has received the last commit, without which it cannot answer
+// its clients. Having sent the commit is not enough, because a server that exits discards what its links have buffered.
+// Links are FIFO, so the answer to a later VerifyLeader proves that the commit has arrived.
+func (l *Leader) confirmLastCommit(out []Effect) (_ []Effect, confirmed bool) {
+	if l.handover.lastRound == 0 {
+		l.readIndex.round++
+		l.handover.lastRound = l.readIndex.round
+		l.Each(func(id wire.ServerID, join peermsg.JoinAttemptID) {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: join, Round: l.handover.lastRound}})
+		})
+	}
+	for _, n := range l.learners {
+		if n.stage == serving && n.confirmed < l.handover.lastRound {
+			return out, false
+		}
+	}
+	return out, true
+}

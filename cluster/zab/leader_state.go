@@ -1,0 +1,177 @@
+package zab
+
+import (
+	"slices"
+	"time"
+
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// phase is the leader's Zab phase.
+type phase int
+
+const (
+	awaitingQuorum phase = iota // waiting for a quorum to join
+	discovering                 // waiting for a quorum to accept the new epoch
+	synchronizing               // waiting for a quorum to have the leader's history
+	broadcasting
+	retiring // stepping down: accepts no new requests, but commits those already proposed
+	ended
+)
+
+// tenure is the state that all parts of a Leader share: the phase, the epoch, the learners, and the configuration by
+// which quorums of them are counted. It depends on no other part.
+type tenure struct {
+	o     Options
+	pos   Position
+	phase phase
+	epoch wire.Epoch // 0 until discovery has begun
+
+	now          time.Duration
+	lastProgress time.Duration // time of Start, or of the last message from a learner
+	retiredAt    time.Duration // when the leader began to step down
+	handover     handover
+
+	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
+	config quorum.Config // the membership according to this server's log, including uncommitted records
+	quorum quorum.Quorum // the quorum rule of the current membership
+	learnerSet
+}
+
+func everyone(*learner) bool   { return true }
+func notAhead(n *learner) bool { return n.promise != ahead }
+
+// learnersCaughtUp reports whether every serving learner has acknowledged all committed records and has been sent their
+// commit.
+func (t *tenure) learnersCaughtUp(committed wire.Zxid) bool {
+	for _, n := range t.learners {
+		if n.stage == serving && (n.acked < committed || n.commitSent < committed) {
+			return false
+		}
+	}
+	return true
+}
+
+// standalone reports whether there is no other voter and no learner, so that no server will need records
+// from this one's memory.
+func (t *tenure) standalone() bool { return len(t.config.AllVoters()) == 1 && len(t.learners) == 0 }
+
+// ClusterVersionPinned reports whether this server or a connected member pins the cluster version
+// (upgrade.autoFinalize=false). One server is enough, so that forgetting the setting on another server does not
+// finalize the upgrade.
+func (t *tenure) ClusterVersionPinned() bool {
+	if t.o.PinClusterVersion {
+		return true
+	}
+	for id, n := range t.learners {
+		if n.info.BlocksAutoFinalize && slices.Contains(t.config.AllServers(), id) {
+			return true
+		}
+	}
+	return false
+}
+
+// supportedVersion returns the highest cluster version that a learner supports. It returns 0 if the learner is not
+// serving, because it may come back with an older binary.
+func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
+	if n := t.learners[id]; n != nil && n.stage == serving {
+		return max(n.info.ClusterVersion, schema.ClusterVersionFirst)
+	}
+	return 0
+}
+
+// end ends the tenure and sends Leave to every learner.
+func (t *tenure) end(o RoleEnded, out []Effect) []Effect {
+	t.phase = ended
+	for _, id := range t.order {
+		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: t.learners[id].join, Reason: o.Reason}})
+	}
+	return append(out, o)
+}
+
+// hasQuorum reports whether the eligible voters (see counts) that satisfy test form a quorum. The leader is included if
+// self is true, unless it may have lost its log.
+func (t *tenure) hasQuorum(self bool, test func(*learner) bool) bool {
+	votes := map[wire.ServerID]bool{t.o.Self: self && (!t.pos.LostLog || t.phase >= broadcasting || t.mayBootstrap())}
+	for id, n := range t.learners {
+		if n.voter && t.counts(n) && test(n) {
+			votes[id] = true
+		}
+	}
+	return t.quorum.IsQuorum(votes)
+}
+
+// QuorumIsServing reports whether a quorum of voters is serving. It can be false for a live leader, which keeps its role
+// while it sends a snapshot to a learner that is needed for the quorum.
+func (t *tenure) QuorumIsServing() bool { return t.quorumServesWithout(nil) }
+
+// quorumServesWithout is like QuorumServes, but ignores the given learner.
+func (t *tenure) quorumServesWithout(without *learner) bool {
+	return t.phase >= broadcasting && t.hasQuorum(true, func(n *learner) bool { return n.stage == serving && n != without })
+}
+
+// counts reports whether a voter may count towards a quorum. A diverged voter may not. Nor may one that has possibly
+// lost acknowledged records, until a quorum without it has verified the leader; bootstrap is the exception.
+func (t *tenure) counts(n *learner) bool {
+	return !n.diverged && (!n.lostLog || t.phase < broadcasting && t.mayBootstrap())
+}
+
+// mayBootstrap reports whether the ensemble may be bootstrapping, judging by the voters that have joined.
+func (t *tenure) mayBootstrap() bool {
+	servers := []peermsg.LogPosition{t.pos.LogPosition()}
+	for _, n := range t.learners {
+		if n.voter {
+			servers = append(servers, n.info.LogPosition)
+		}
+	}
+	return quorum.MayBootstrap(len(servers) == len(t.config.AllVoters()), servers...)
+}
+
+// onDisconnected removes a learner. The leader steps down if that costs it the quorum.
+func (t *tenure) onDisconnected(id wire.ServerID, out []Effect) []Effect {
+	if id == t.o.Self && t.phase == awaitingQuorum {
+		return t.end(RoleEnded{Reason: "a quorum follows another server"}, out)
+	}
+	if t.learners[id] == nil {
+		return out
+	}
+	delete(t.learners, id)
+	t.order = slices.DeleteFunc(t.order, func(x wire.ServerID) bool { return x == id })
+	t.learnerLost = true
+	return t.keepQuorum(out)
+}
+
+func (t *tenure) keepQuorum(out []Effect) []Effect {
+	counts := everyone
+	if t.phase == discovering {
+		counts = notAhead
+	}
+	if t.phase != awaitingQuorum && !t.hasQuorum(true, counts) {
+		return t.end(RoleEnded{Reason: "a quorum cannot be reached"}, out)
+	}
+	return out
+}
+
+// present returns this server and the serving learners. It includes those that have not yet marked their log as intact,
+// which a new server does just after it starts serving.
+func (t *tenure) present() map[wire.ServerID]bool {
+	all := map[wire.ServerID]bool{t.o.Self: true}
+	t.Each(func(id wire.ServerID, _ peermsg.JoinAttemptID) { all[id] = true })
+	return all
+}
+
+// configure activates a configuration, which may be joint, and updates which learners are voters.
+func (t *tenure) configure(c quorum.Config) {
+	t.config, t.quorum = c, c.Quorum()
+	for id, n := range t.learners {
+		n.voter = c.IsVoter(id)
+	}
+}
+
+// removed reports whether the configuration no longer allows this established leader to lead.
+func (t *tenure) removed() bool { return t.phase == broadcasting && !t.config.MayLead(t.o.Self) }
+
+func (t *tenure) isVoter(id wire.ServerID) bool { return t.config.IsVoter(id) }

@@ -1,0 +1,344 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"troupe/actors/admin/httpapi/challenge"
+	"troupe/actors/admin/httpapi/local"
+	"troupe/actors/config"
+	"troupe/actors/security/tlsserver"
+	"troupe/wire"
+)
+
+// source is a client of one server's admin API, from which a backup is copied.
+type source struct {
+	cfg    *config.Config
+	url    string
+	host   string // without the port
+	auth   string
+	client http.Client
+	// remote means that the server runs on another machine, where its dataDir may have another path.
+	remote bool
+
+	kerberosHeader func(of *config.Config, server string) (string, error) // returns a Kerberos Authorization header; may be nil
+	usesKerberos   bool                                                   // requests carry a Kerberos ticket
+
+	certificate    func(of *config.Config, host string) (*tls.Config, error) // returns TLS settings with the user's client certificate; may be nil
+	usesClientCert bool                                                      // requests present the user's certificate
+
+	nonce        string // the server's latest challenge
+	nonceTime    time.Time
+	secretsTried int // number of zoo.cfg secrets tried for authentication; the last one tried is in use
+
+	checkTimeout time.Duration // how long the server may take to identify itself; 0 for the default
+
+	verified bool   // the server has proved its identity, by TLS or its local socket
+	reached  bool   // the server has answered, and is the expected one
+	syncErr  error  // why the server could not be synced with its leader
+	end      func() // closes the client session that synced the server with its leader
+	list     string
+	// clockAhead is how far this machine's clock is ahead of the server's; 0 if that is less than maxClockSkew.
+	clockAhead time.Duration
+}
+
+const (
+	// responseTimeout is how long a server may take to send response headers. For a snapshot it first reads all data.
+	responseTimeout = 10 * time.Minute
+	// dialTimeout limits establishing a connection.
+	dialTimeout = 5 * time.Second
+	// maxAnswer limits the size of JSON responses.
+	maxAnswer = 1 << 20
+)
+
+// newSource returns a client for the admin server of cfg. The last argument builds the TLS client settings from the
+// server's own key and trust stores.
+func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) (*tls.Config, error)) (*source, error) {
+	a := &cfg.Admin
+	if !a.Enabled || a.Port == 0 || !a.Snapshot {
+		return nil, errors.New("a backup needs the admin server: set admin.enableServer=true, admin.snapshot.enabled=true and admin.serverPort in zoo.cfg")
+	}
+	scheme, credential, _ := strings.Cut(cmp.Or(o.Auth, "ip"), ":")
+	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), kerberosHeader: o.KerberosHeader, certificate: o.TLS}
+	if o.Continuous {
+		s.checkTimeout = dialTimeout
+	}
+	if ip := net.ParseIP(s.host); s.host == "" || ip != nil && ip.IsUnspecified() {
+		s.host = "localhost"
+	}
+	if a.HTTPS == nil || !a.HTTPS.Only {
+		s.usePort(nil)
+		return s, nil
+	}
+	settings, unread := encrypted(a.HTTPS)
+	if unread == nil {
+		s.usePort(settings)
+		return s, nil
+	}
+	if shown, err := s.useClientCert(); shown || err != nil {
+		return s, err
+	}
+	return nil, fmt.Errorf("the admin server requires HTTPS, and its certificate cannot be read; pass --tls-ca and --tls-cert, or set CLIENT_JVMFLAGS: %w", unread)
+}
+
+// usePort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
+// HTTP.
+func (s *source) usePort(settings *tls.Config) {
+	scheme := "http://"
+	if settings != nil {
+		scheme = "https://"
+	}
+	s.url = scheme + net.JoinHostPort(s.host, strconv.Itoa(s.cfg.Admin.Port)) + s.cfg.Admin.CommandURL
+	s.client = http.Client{Transport: &http.Transport{TLSClientConfig: settings, ResponseHeaderTimeout: responseTimeout,
+		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}}
+}
+
+// useClientCert presents the user's certificate in later requests. It returns false if there is none, it is already in
+// use, or the admin server has no HTTPS.
+func (s *source) useClientCert() (bool, error) {
+	if s.usesClientCert || s.certificate == nil || s.cfg.Admin.HTTPS == nil {
+		return false, nil
+	}
+	settings, err := s.certificate(s.cfg, s.host)
+	if settings == nil || err != nil {
+		return false, err
+	}
+	s.usePort(settings)
+	s.usesClientCert, s.verified = true, true
+	return true, nil
+}
+
+// verifyServer ensures that no impostor receives the password. A local server is reached through its Unix socket; a
+// remote one must present a certificate.
+func (s *source) verifyServer(ctx context.Context) error {
+	if s.verified = strings.HasPrefix(s.url, "https:"); s.remote || s.usesClientCert || s.cfg.DataDir == "" {
+		return nil
+	}
+	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
+	if err != nil {
+		if s.exposesPassword() {
+			return fmt.Errorf("the password is not sent, because any process could be listening at %s. The server can authenticate itself with admin.forceHttps=true or, "+
+				"if it runs this release on this machine, through its dataDir: %w", s.url, err)
+		}
+		return nil // no password would be sent in clear text, so no verification is needed
+	}
+	s.verified, s.url = true, "http://localhost"+s.cfg.Admin.CommandURL
+	s.client = http.Client{Transport: transport}
+	return nil
+}
+
+// authHeader returns the Authorization header for one request. Kerberos needs a new ticket each time.
+func (s *source) authHeader() (string, error) {
+	if s.secretsTried > 0 {
+		return s.response(), nil
+	}
+	if !s.usesKerberos {
+		return s.auth, nil
+	}
+	return s.kerberosHeader(s.cfg, net.JoinHostPort(s.host, strconv.Itoa(s.cfg.Admin.Port)))
+}
+
+// nextAuthMethod switches to an authentication method that was not tried yet, and returns false if none is left.
+func (s *source) nextAuthMethod() (bool, error) {
+	if s.verified && s.kerberosHeader != nil && !s.usesKerberos {
+		s.usesKerberos = true
+		if header, err := s.authHeader(); header != "" || err != nil {
+			return true, nil // the next request reports the error
+		}
+		s.usesKerberos = false
+	}
+	if shown, err := s.useClientCert(); shown || err != nil {
+		return shown, err
+	}
+	return s.nextSecret(), nil
+}
+
+// getWhenFree sends an admin command, and retries while the server is busy running the same command for another client.
+func (s *source) getWhenFree(ctx context.Context, command string) (*http.Response, error) {
+	const maxAttempts, retryDelay = 25, 200 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		r, err := s.get(ctx, command)
+		if _, is := errors.AsType[*busyError](err); !is || attempt == maxAttempts {
+			return r, err
+		}
+		select {
+		case <-time.After(retryDelay):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
+}
+
+// busyError means that the server is streaming the same command to another client.
+type busyError struct{ error }
+
+// get sends a command. The caller closes the answer's body. If the server wants authentication, and no credentials were given, get
+// tries Kerberos, the user's certificate, and the secrets of the zoo.cfg.
+func (s *source) get(ctx context.Context, command string) (r *http.Response, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	if command != "snapshot" {
+		defer time.AfterFunc(stallTimeout, func() { cancel(errStalled) }).Stop()
+	}
+	if r, err = s.authenticated(ctx, command); err != nil {
+		cancel(nil)
+		return nil, err
+	}
+	r.Body = watchedBody{r.Body, cancel}
+	return r, nil
+}
+
+func (s *source) authenticated(ctx context.Context, command string) (*http.Response, error) {
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/"+command, nil)
+	if err != nil {
+		return nil, err
+	}
+	header, err := s.authHeader()
+	if err != nil {
+		return nil, fmt.Errorf("authenticate with Kerberos: %w", err)
+	}
+	if s.verified || !s.exposesPassword() {
+		q.Header.Set("Authorization", header)
+	}
+	r, err := s.send(q)
+	if err != nil {
+		return nil, fmt.Errorf("the admin server does not answer: %w", err)
+	}
+	refused := r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden
+	if nonce := r.Header.Get(challenge.NonceHeader); nonce != "" {
+		s.nonce, s.nonceTime = nonce, time.Now()
+	}
+	if refused && s.auth == "ip" {
+		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != "" // the request had no proof, and only fetched a new challenge
+		if !again {
+			again, err = s.nextAuthMethod()
+		}
+		if again || err != nil {
+			_ = r.Body.Close() // the request is retried
+			if err != nil {
+				return nil, err
+			}
+			return s.authenticated(ctx, command)
+		}
+	}
+	s.compareClocks(r.Header.Get("Date"))
+	if r.StatusCode == http.StatusOK {
+		return r, nil
+	}
+	defer r.Body.Close()
+	why := r.Status
+	var answer struct{ Error string }
+	if json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&answer) == nil && answer.Error != "" {
+		why = answer.Error
+	}
+	if r.StatusCode == http.StatusServiceUnavailable && answer.Error == "" { // Apache ZooKeeper's answer gives no reason
+		why = "the server does not export data over HTTP: admin.snapshot.enabled=false"
+	}
+	if r.StatusCode == http.StatusTooManyRequests && answer.Error == "" {
+		why = "another snapshot is being taken: try again" // Apache ZooKeeper's answer gives no reason
+	}
+	switch {
+	case refused:
+		return nil, &authError{fmt.Errorf("%s: %s; --auth needs an identity with all permissions on /, as in digest:super:PASSWORD", q.URL, why)}
+	case r.StatusCode == http.StatusTooManyRequests && r.Header.Get("Retry-After") == "":
+		return nil, &busyError{fmt.Errorf("%s: %s", q.URL, why)}
+	case r.StatusCode == http.StatusGone:
+		return nil, &logGapError{"this server's log does not reach back to the last backup"}
+	}
+	return nil, fmt.Errorf("%s: %s", q.URL, why)
+}
+
+// compareClocks compares this machine's clock with a response's Date header.
+func (s *source) compareClocks(date string) {
+	at, err := http.ParseTime(date)
+	if s.clockAhead = time.Since(at); err != nil || s.clockAhead < maxClockSkew {
+		s.clockAhead = 0
+	}
+}
+
+// toServerTime converts a local time to the server's clock, if the two clocks differ by more than maxClockSkew. A local
+// clock that is ahead would make retention delete too much.
+func (s *source) toServerTime(t time.Time) time.Time { return t.Add(-s.clockAhead) }
+
+// send sends a request and honours Retry-After, with which the server throttles an address after wrong passwords.
+func (s *source) send(q *http.Request) (*http.Response, error) {
+	const tries = 3
+	for n := 1; ; n++ {
+		r, err := s.client.Do(q)
+		if err != nil {
+			return nil, err
+		}
+		wait, err := strconv.ParseUint(r.Header.Get("Retry-After"), 10, 6) // accept delays of up to 63 seconds, which fit in 6 bits
+		if err != nil || n == tries {
+			return r, nil
+		}
+		_ = r.Body.Close() // discard the throttled response before the retry
+		select {
+		case <-time.After(time.Duration(wait) * time.Second):
+		case <-q.Context().Done():
+			return nil, q.Context().Err()
+		}
+	}
+}
+
+// ask sends an admin command, and decodes the JSON response.
+func (s *source) ask(ctx context.Context, command string, answer any) error {
+	r, err := s.get(ctx, command)
+	if err != nil {
+		return err
+	}
+	defer r.Body.Close()
+	var failed struct{ Error string }
+	b, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer))
+	if err == nil {
+		err = errors.Join(json.Unmarshal(b, &failed), json.Unmarshal(b, answer))
+	}
+	if err == nil && failed.Error != "" { // a server that does not serve clients says so with status 200
+		err = fmt.Errorf("%s; run 'troupe status' on that server for the reason", failed.Error)
+	}
+	if err != nil {
+		return fmt.Errorf("%s/%s: %w", s.url, command, err)
+	}
+	return nil
+}
+
+// check returns an error if another server answers on the admin port, as happens when servers on one machine share it.
+func (s *source) check(ctx context.Context) error {
+	var its struct {
+		ID   wire.ServerID `json:"server_id"`
+		Port int           `json:"client_port"`
+		Data string        `json:"data_dir"`
+	}
+	if err := s.ask(ctx, "configuration", &its); err != nil {
+		return err
+	}
+	s.learnID(its.ID)
+	if its.Port != s.cfg.ClientPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
+		return fmt.Errorf("%s is the admin server of a different server, with clientPort=%d and its data in %s: give each server its own admin.serverPort", s.url, its.Port, its.Data)
+	}
+	return nil
+}
+
+// voters returns the addresses of the ensemble's voters, by server id.
+func (s *source) voters(ctx context.Context) (map[string]string, error) {
+	var view struct {
+		Servers map[string]struct {
+			Addresses []string `json:"server_addresses"`
+		} `json:"current_config"`
+	}
+	err := s.ask(ctx, "voting_view", &view)
+	all := make(map[string]string)
+	for id, one := range view.Servers {
+		all[id] = strings.Join(one.Addresses, "|")
+	}
+	return all, err
+}

@@ -1,0 +1,126 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"troupe/actors/config"
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/takeover"
+	"troupe/persistence/metadata"
+	"troupe/persistence/unlocked"
+	"troupe/persistence/zookeeper"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// HasServerFiles reports whether a directory directly holds a server's state or WAL. These normally lie in the
+// subdirectory troupe of a dataDir or dataLogDir, but users may name that subdirectory, or one that a restore has moved
+// aside.
+func HasServerFiles(dir string) bool { return hasFiles(dir, "state") || hasFiles(dir, "log") }
+
+// hasFiles reports whether a directory directly holds a server's files of a kind, "state" or "log".
+func hasFiles(dir, kind string) bool {
+	if _, err := os.Stat(filepath.Join(dir, "troupe")); err == nil {
+		return false
+	}
+	there, err := os.ReadDir(dir)
+	return err == nil && slices.ContainsFunc(there, func(e os.DirEntry) bool { return e.IsDir() && strings.HasPrefix(e.Name()+".", kind+".") })
+}
+
+// errPartialData means that only one of a server's dataDir and dataLogDir was named.
+var errPartialData = errors.New("has only a part of a server's data")
+
+// SymlinkDataDirs creates a temporary dataDir and dataLogDir whose symlinks point to a server's state and WAL directories,
+// so that data moved aside by a restore can be opened. The directories may be given in any order; see HasServerFiles.
+// The caller must remove the returned parent directory.
+func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err error) {
+	if parent, err = os.MkdirTemp("", "troupe-data-"); err != nil {
+		return "", "", "", err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.RemoveAll(parent))
+		}
+	}()
+	for _, kind := range []string{"state", "log"} {
+		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
+		if i < 0 {
+			return "", "", "", fmt.Errorf("%s %w: also name the directory of the same name in its dataDir or dataLogDir, with a second --data", dirs[0], errPartialData)
+		}
+		dir, err := filepath.Abs(dirs[i])
+		if err == nil {
+			err = os.Mkdir(filepath.Join(parent, kind), 0o700)
+		}
+		if err == nil {
+			err = os.Symlink(dir, filepath.Join(parent, kind, "troupe"))
+		}
+		if err != nil {
+			return "", "", "", err
+		}
+	}
+	return parent, filepath.Join(parent, "state"), filepath.Join(parent, "log"), nil
+}
+
+// movedData is a server's data that a restore has moved aside.
+type movedData struct {
+	*takeover.RestoredTree
+	made     time.Time // time of the last write
+	point    peermsg.RestorePoint
+	identity metadata.Membership
+}
+
+// readMoved reads the data that an earlier restore has moved aside to dir, up to the last request that the server has logged.
+func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData, err error) {
+	parent, state, logs, err := SymlinkDataDirs(dir, filepath.Join(cfg.DataLogDir, filepath.Base(filepath.Clean(dir))))
+	if errors.Is(err, errPartialData) {
+		return nil, fmt.Errorf("%s %w, and the rest is not in %s", dir, errPartialData, cfg.DataLogDir)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(parent)) }() // removes only the symlinks
+	from := *cfg
+	from.DataDir, from.DataLogDir = state, logs
+	old, err := replica.ReadOfflineData(&from, unlocked.New().Options(), log)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	identity, err := identityOf(&from)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	var made time.Time
+	r := znode.NewRestorer(zookeeper.SessionPassword)
+	old.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { r.OpenSession(id, s.Timeout) })
+	for path, z := range old.Tree.All() {
+		r.Insert(path, z)
+		if at := time.UnixMilli(z.Mtime); isClientZnode(path, z) && at.After(made) {
+			made = at
+		}
+	}
+	if at, err := os.Stat(dir); made.IsZero() && err == nil {
+		made = at.ModTime()
+	}
+	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(), AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
+	t.Membership, t.MembershipVersion = old.Tree.Membership()
+	m := &movedData{RestoredTree: t, made: made, point: old.UnservedRestore.RestorePoint, identity: identity}
+	if m.point.ID == "" {
+		// The servers' moved data end at different zxids of one history. So all get the same restore point id, and the
+		// election picks the server with the longest log.
+		m.point = peermsg.RestorePoint{ID: "undo", Time: made.UnixMilli()}
+		if n := len(old.ClusterIDs); n > 0 {
+			m.point.ID += "-" + old.ClusterIDs[n-1]
+		}
+	}
+	return m, nil
+}

@@ -1,0 +1,89 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+
+	"troupe/actors/config"
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/takeover"
+	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// What a restore does to the identity of a server:
+//
+//	cluster id    dropped, and remembered as replaced; the restored servers choose a new one
+//	server id     kept: in myid, or in the membership file of a self-managed server
+//	disk id       kept
+//	membership    static: see existingData.chooseMembership; self-managed: the one that this disk knows
+//
+// A self-managed server never takes a membership from a backup. One whose disk has none bootstraps with the servers that its own
+// configuration names, so a drill on other machines never learns production's addresses.
+
+// stage writes the restored tree and the server's identity to the staging directories. The aside argument is the name
+// of the directory to which the existing data will be moved.
+func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
+	var o persistence.Options
+	var identity metadata.Membership
+	if r.cfg.Gather.Enabled() {
+		// Keep the membership out of the restored tree. The tree must be identical on all servers, but only those that
+		// kept their disks know the membership.
+		identity, rebuilt.Membership = r.identity(), ""
+	} else if r.done.Membership, err = r.existingData.chooseMembership(rebuilt); err != nil {
+		return err
+	}
+	tree, err := rebuilt.Store(&r.staged, o)
+	if err != nil {
+		return err
+	}
+	r.done.Znodes, r.done.ServerID = tree.Counts().Nodes, identity.ServerID
+	record := metadata.RestoreRecord{RestorePoint: r.point(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir}
+	if r.existingData.hasData && r.existingData.unusedRestore.ID == "" {
+		record.ReplacedDataDir = aside
+	}
+	err = errors.Join(metadata.SetRetiredClusterIDs(r.staged.DataDir, o.Files, r.existingData.clusterIDs), metadata.SaveRestoreRecord(r.staged.DataDir, o.Files, record))
+	if err == nil && identity.ServerID != 0 {
+		err = metadata.SetMembership(r.staged.DataDir, o.Files, identity)
+	}
+	return err
+}
+
+// point returns the restore point, by which servers recognize that they have restored the same state. Its digest
+// excludes /zookeeper/config, which differs between servers.
+func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
+	if r.movedData != nil {
+		return r.movedData.point
+	}
+	node, _ := tree.Lookup(znode.ConfigPath)
+	return peermsg.RestorePoint{ID: fmt.Sprintf("%v-%016x", at, tree.Digest()-znode.Digest(znode.ConfigPath, node)), Time: r.done.Time.UnixMilli()}
+}
+
+// identity returns the server id and membership that a self-managed server keeps across the restore. When a restore is
+// undone, they come from the data that were moved aside.
+func (r *restore) identity() metadata.Membership {
+	m, logged := r.existingData.identity, r.existingData.membership
+	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
+		m, logged = r.movedData.identity, r.movedData.Membership
+	}
+	if hasMember(logged, m.ServerID) { // the membership file is written after the log, and may lag behind it
+		m.Config = logged
+	}
+	return m
+}
+
+// identityOf returns the stored identity of a member of a self-managed ensemble, or the zero value for any other server.
+// A server that was leaving keeps no identity either: the others may have committed its removal, and it could outvote
+// them by its own, older membership.
+func identityOf(cfg *config.Config) (metadata.Membership, error) {
+	if !cfg.Gather.Enabled() {
+		return metadata.Membership{}, nil
+	}
+	m, err := metadata.MembershipOf(cfg.DataDir, nil)
+	if err != nil || m.ServerID == 0 || m.HasLeft || m.Leaving {
+		return metadata.Membership{}, err
+	}
+	return m, nil
+}

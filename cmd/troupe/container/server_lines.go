@@ -1,0 +1,112 @@
+package container
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// bitnamiServer matches a server in Bitnami's ZOO_SERVERS: host:2888:3888, an optional role, and an optional ::ID.
+var bitnamiServer = regexp.MustCompile(`^(\S+?:\d+:\d+(?::observer|:participant)?)(?:::(\d+))?$`)
+
+// discoverySettings are the variables and keys of a self-managed ensemble.
+var discoverySettings = []setting{
+	{key: "ensemble.servers", variables: []string{"TROUPE_ENSEMBLE_SERVERS"}},
+	{key: "ensemble.address", variables: []string{"TROUPE_ENSEMBLE_ADDRESS"}},
+}
+
+// selfManaged configures a server that discovers its peers and gets its id automatically.
+func (s *Setup) selfManaged(v *variables, hostname string) {
+	for _, name := range []string{"ZOO_SERVERS", "ZOO_MY_ID", "ZOO_SERVER_ID"} {
+		if v.text(name) != "" {
+			v.refuse("%s conflicts with TROUPE_ENSEMBLE_SERVERS, with which servers discover their peers and get their ids automatically", name)
+		}
+	}
+	s.set(v, discoverySettings)
+	size := v.or("TROUPE_ENSEMBLE_SIZE", "1")
+	first, err := strconv.Atoi(size)
+	if err != nil {
+		v.refuse("TROUPE_ENSEMBLE_SIZE is %q; want a number", size)
+	}
+	if pod, is := ordinal(hostname); is && pod >= first && v.get("KUBERNETES_SERVICE_HOST") != "" {
+		size = "0" // a pod added after the installation only joins, and never bootstraps
+	}
+	s.line("ensemble.size", size)
+	s.line("clientPort", s.ClientPort)
+}
+
+// ordinal returns the ordinal at the end of a StatefulSet pod's name.
+func ordinal(hostname string) (int, bool) {
+	name, _, _ := strings.Cut(hostname, ".")
+	n, err := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
+	return n, err == nil && strings.Contains(name, "-")
+}
+
+// servers writes the server.N lines, and determines this server's id.
+func (s *Setup) servers(v *variables, hostname string) {
+	s.ClientPort = v.or("ZOO_PORT_NUMBER", "2181")
+	written, own := v.text("ZOO_SERVERS"), v.first("ZOO_MY_ID", "ZOO_SERVER_ID")
+	if v.value("TROUPE_ENSEMBLE_SERVERS") != "" {
+		s.selfManaged(v, hostname)
+		return
+	}
+	for _, name := range []string{"TROUPE_ENSEMBLE_SIZE", "TROUPE_ENSEMBLE_ADDRESS"} {
+		if v.value(name) != "" {
+			v.refuse("%s needs TROUPE_ENSEMBLE_SERVERS, without which this server would not discover its peers", name)
+		}
+	}
+	list := s.serverLines(v, written)
+	s.lines = append(s.lines, list...)
+	if extra := v.get(prefix + "EXTRA"); !strings.Contains(strings.Join(list, " "), ";") && !strings.Contains(extra, "lientPort=") {
+		s.line("clientPort", s.ClientPort)
+	}
+	if s.MyID = own; own == "" {
+		s.MyID = ownID(list, hostname)
+	}
+}
+
+// serverLines converts ZOO_SERVERS to server.N lines.
+func (s *Setup) serverLines(v *variables, written string) []string {
+	switch {
+	case strings.HasPrefix(written, "server."), strings.Contains(written, "="):
+		return strings.Fields(written)
+	case written == "" && s.BitnamiLayout:
+		return nil
+	case written == "":
+		return []string{"server.1=localhost:2888:3888;" + s.ClientPort}
+	}
+	var list []string
+	numbered := strings.Contains(written, "::")
+	all := v.list("ZOO_SERVERS")
+	for i, one := range all {
+		m := bitnamiServer.FindStringSubmatch(one)
+		if m == nil || numbered != (m[2] != "") {
+			v.refuse("ZOO_SERVERS: %q is not a valid server; want host:2888:3888, with the suffix ::ID on all servers or on none, or server.N=host:2888:3888;2181", one)
+			continue
+		}
+		number := m[2]
+		if !numbered {
+			number = fmt.Sprint(i + 1)
+		}
+		list = append(list, fmt.Sprintf("server.%s=%s;%s", number, m[1], s.ClientPort))
+	}
+	if len(all) == 1 {
+		return nil // a standalone server, as in Bitnami's image
+	}
+	return list
+}
+
+// ownID returns the id of the server with this host name, or 1 if there is none. The pods of a StatefulSet share their
+// environment, but not their names.
+func ownID(servers []string, hostname string) string {
+	hostname, _, _ = strings.Cut(hostname, ".")
+	for _, line := range servers {
+		number, address, _ := strings.Cut(strings.TrimPrefix(line, "server."), "=")
+		host, _, _ := strings.Cut(address, ":")
+		if host, _, _ = strings.Cut(host, "."); host == hostname && host != "" {
+			return number
+		}
+	}
+	return "1"
+}

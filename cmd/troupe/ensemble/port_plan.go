@@ -1,0 +1,122 @@
+package ensemble
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+const (
+	// portStep is the distance between a server's client, quorum, election and admin ports. It also limits the number
+	// of servers, since consecutive servers have consecutive ports.
+	portStep = 100
+	host     = "127.0.0.1"
+)
+
+// Plan describes the servers to run.
+type Plan struct {
+	Dir               string // created if it does not exist
+	Voters, Observers int    // Voters is the number of voters
+	// BasePort is the client port of server 1, and BasePort+1 that of server 2. The quorum
+	// port of each is 100 higher, the election port 200, and the admin port 300.
+	BasePort int
+}
+
+// member is one server of a plan.
+type member struct {
+	id                              int
+	observer                        bool
+	client, quorum, election, admin int // ports
+	dir                             string
+}
+
+func (p Plan) check() error {
+	n := p.Voters + p.Observers
+	switch {
+	case p.Voters < 1 || p.Observers < 0:
+		return fmt.Errorf("want at least one server and zero or more observers, got %d and %d", p.Voters, p.Observers)
+	case n > portStep:
+		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
+	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:
+		return fmt.Errorf("base port %d: want one from 1 to %d, since the %d ports after it are used, too", p.BasePort, 65535-4*portStep, 4*portStep)
+	}
+	return nil
+}
+
+// members lists the servers, voters first. Their directories are absolute paths.
+func (p Plan) members() ([]member, error) {
+	dir, err := filepath.Abs(p.Dir)
+	if err != nil {
+		return nil, fmt.Errorf("directory of the ensemble: %w", err)
+	}
+	var list []member
+	for i := range p.Voters + p.Observers {
+		port := p.BasePort + i
+		list = append(list, member{id: i + 1, observer: i >= p.Voters, client: port, quorum: port + portStep,
+			election: port + 2*portStep, admin: port + 3*portStep, dir: filepath.Join(dir, fmt.Sprintf("server.%d", i+1))})
+	}
+	return list, nil
+}
+
+func (m member) name() string     { return fmt.Sprintf("server.%d", m.id) }
+func (m member) addr() string     { return net.JoinHostPort(host, strconv.Itoa(m.client)) }
+func (m member) config() string   { return filepath.Join(m.dir, "zoo.cfg") }
+func (m member) dataDir() string  { return filepath.Join(m.dir, "data") }
+func (m member) logFile() string  { return filepath.Join(m.dir, "server.log") }
+func (m member) myIDFile() string { return filepath.Join(m.dataDir(), "myid") }
+
+// line returns the server's line in every zoo.cfg.
+func (m member) line() string {
+	line := fmt.Sprintf("%s=%s:%d:%d", m.name(), host, m.quorum, m.election)
+	if m.observer {
+		return line + ":observer"
+	}
+	return line
+}
+
+// zooCfg returns the text of a server's zoo.cfg.
+func (m member) zooCfg(all []member, secretFile string) string {
+	// A backslash begins an escape in a zoo.cfg.
+	path := func(p string) string { return strings.ReplaceAll(p, `\`, `\\`) }
+	lines := []string{
+		"# Written by 'troupe ensemble', which keeps your changes.",
+		"tickTime=2000",
+		"initLimit=10",
+		"syncLimit=5",
+		"dataDir=" + path(m.dataDir()),
+		"clientPort=" + strconv.Itoa(m.client),
+		"clientPortAddress=" + host,
+		"quorumSecretFile=" + path(secretFile),
+		"admin.serverAddress=" + host,
+		"admin.serverPort=" + strconv.Itoa(m.admin),
+	}
+	for _, other := range all {
+		lines = append(lines, other.line())
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// portsFree returns an error with the ports that the servers need and that are in use.
+func portsFree(all []member) error {
+	var taken []string
+	for _, m := range all {
+		for _, port := range []int{m.client, m.quorum} {
+			l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+			if err == nil {
+				err = l.Close()
+			}
+			if err != nil {
+				taken = append(taken, strconv.Itoa(port))
+			}
+		}
+	}
+	if len(taken) == 0 {
+		return nil
+	}
+	n := len(all) - 1
+	return errors.New("these ports of " + host + " are taken: " + strings.Join(taken, ", ") + "; " +
+		fmt.Sprintf("with --base-port P the servers listen on P to P+%d and P+%d to P+%d", n, portStep, portStep+n))
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/remote"
+)
+
+const finalizeLong = `Finalize an upgrade that upgrade.autoFinalize=false holds: raise the cluster
+version, so that the new release's features and formats are used. After that, no
+server can be rolled back to the previous release on its data.
+
+All members, observers included, have to run the new release and serve clients.
+Any member accepts the command, and so does a standalone server. It succeeds if
+the upgrade is finalized already. See 'troupe help upgrading'.
+
+` + targetHelp
+
+// operation is a command that asks one server to change something, and waits until that is done.
+type operation struct {
+	target
+	wait   time.Duration
+	asJSON bool
+}
+
+// bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
+// returns its result both as a line of text and as a value for --json.
+func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
+	o.target.bind(cmd)
+	cmd.Flags().DurationVar(&o.wait, "wait", 30*time.Second, "how long the command may take")
+	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := o.open(cmd); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(cmd.Context(), o.wait)
+		defer cancel()
+		admin, err := o.admin(ctx)
+		if err != nil {
+			return err
+		}
+		defer admin.Close()
+		line, result, err := do(ctx, admin)
+		switch {
+		case err != nil:
+			return err
+		case o.asJSON:
+			return cli.PrintJSON(cmd.OutOrStdout(), result)
+		}
+		_, err = io.WriteString(cmd.OutOrStdout(), line+"\n")
+		return err
+	}
+	return cmd
+}
+
+// post sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
+// checks preconditions against the leader's last health report, which may be a second old.
+func post(ctx context.Context, admin *remote.AdminClient, command string, answer any) error {
+	const tries = 10
+	for n := 1; ; n++ {
+		err := admin.Command(ctx, http.MethodPost, command, answer)
+		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || !pause(ctx) {
+			return err
+		}
+	}
+}
+
+func newFinalize() *cobra.Command {
+	return new(operation).bind(&cobra.Command{
+		Use:     "finalize",
+		Short:   "Finalize an upgrade, after which it cannot be rolled back",
+		Long:    finalizeLong,
+		Example: "  troupe ensemble finalize zoo.cfg",
+	}, finalize)
+}
+
+func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+	var answer struct {
+		remote.Result
+		Done           bool `json:"done"`
+		ClusterVersion int  `json:"cluster_version"`
+	}
+	for requested := false; ; requested = true {
+		err := post(ctx, admin, "finalize", &answer)
+		if err != nil && !requested {
+			return "", nil, err
+		}
+		if answer.OK = answer.Done; answer.Done { // keep polling even after an error: the request may still commit
+			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
+		}
+		if !pause(ctx) {
+			return "", nil, remote.Errorf(remote.Timeout, "the upgrade may or may not be finalized: 'troupe ensemble health' shows the cluster version")
+		}
+	}
+}

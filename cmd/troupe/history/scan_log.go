@@ -1,0 +1,200 @@
+package history
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"time"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/replica"
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/subtree"
+	"troupe/persistence"
+	"troupe/persistence/snapshot"
+	"troupe/persistence/unlocked"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// attempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
+const attempts = 5
+
+// ReadBackup reads the changes that match a query from a backup.
+func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
+	s := newScan(q)
+	s.committed = math.MaxInt64
+	s.h.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
+		s.tree, s.previous = t, t.AppliedZxid()
+		s.record(r)
+		return nil
+	})
+	return s.h, err
+}
+
+// ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
+func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
+	if backup.HasServerFiles(dataDir) {
+		parent, state, log, err := backup.SymlinkDataDirs(dataDir, dataLogDir)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
+		dataDir, dataLogDir = state, log
+	}
+	for range attempts {
+		if h, err = read(dataDir, dataLogDir, q); err == nil || !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+			return h, err
+		}
+	}
+	return nil, err
+}
+
+func read(dataDir, dataLogDir string, q Query) (h *History, err error) {
+	o := unlocked.New().Options()
+	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
+	if err != nil {
+		return nil, err
+	}
+	if !standing.HasData {
+		return nil, fmt.Errorf("there is no server data in %s", dataDir)
+	}
+	state, log, _, err := persistence.Open(dataDir, dataLogDir, o)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
+	s := newScan(q)
+	s.h.ReachesFirstTxn, s.committed = log.TrimmedZxid() == 0, log.CommittedZxid()
+	if log.ClusterID() == "" {
+		s.committed = log.LastZxid() // in the log of a standalone server, everything is committed
+	}
+	if err := log.CheckSnapshotZxid(applied(state)); err != nil {
+		return nil, err
+	}
+	if s.tree = znode.New(); !s.h.ReachesFirstTxn {
+		if s.tree, err = load(state); err != nil {
+			return nil, err
+		}
+	}
+	return s.h, log.Scan(0, s.entry)
+}
+
+func applied(s *snapshot.Snapshot) wire.Zxid {
+	z, _ := s.ZxidAndDigest()
+	return z
+}
+
+// load builds the tree of the last checkpoint.
+func load(state *snapshot.Snapshot) (*znode.Tree, error) {
+	l := znode.NewLoader()
+	sessions := make(map[wire.SessionID]*schema.Session)
+	err := state.Load(func(path string, value []byte) error {
+		z, err := schema.UnpackZnode(value)
+		if err == nil && !l.AddNode(path, z) {
+			err = errors.New("its parent is missing")
+		}
+		if err != nil {
+			return fmt.Errorf("%w: checkpoint, %q: %w", persistence.ErrDamaged, path, err)
+		}
+		return nil
+	}, func(id int64, value []byte) (err error) {
+		sessions[wire.SessionID(id)], err = schema.UnpackSession(value)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for id, s := range sessions {
+		l.AddSession(id, *s)
+	}
+	return l.Tree(applied(state), state.ClusterVersion()), nil
+}
+
+// scan collects the matching changes while it replays a log.
+type scan struct {
+	Query
+	inferrer  inferrer
+	h         *History
+	tree      *znode.Tree
+	committed wire.Zxid
+	events    []znode.Event
+	previous  wire.Zxid // zxid of the preceding record
+	deletions deletions
+}
+
+func newScan(q Query) *scan {
+	s := &scan{Query: q, h: &History{Path: q.Path, Changes: []Change{}, bounded: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
+	s.deletions.open = make(map[string]*deletion)
+	s.inferrer = inferrer{Query: s.subtree(), node: s.node, owned: make(map[wire.SessionID][]string)}
+	return s
+}
+
+// subtree returns the query widened to all descendants of its path, whose deletes may belong to a recursive deletion.
+func (s *scan) subtree() Query {
+	q := s.Query
+	q.Recursive = true
+	return q
+}
+
+func (s *scan) node(path string) *schema.Znode {
+	z, _ := s.tree.Lookup(path)
+	return z
+}
+
+func (s *scan) entry(e schema.Entry) error {
+	r, err := replica.DecodeRecord(e)
+	if err != nil {
+		return err
+	}
+	s.record(r)
+	return nil
+}
+
+// record adds a record's matching changes to the history. It applies the record to the tree, unless the checkpoint
+// already contains it.
+func (s *scan) record(r *schema.Record) {
+	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
+	if s.h.FirstZxid == "" {
+		s.h.FirstZxid = r.Zxid.String()
+	}
+	if s.h.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
+		s.h.Since = time.UnixMilli(r.Time).UTC()
+	}
+	s.h.LastZxid = r.Zxid.String()
+	var found []Change
+	if r.Zxid <= s.tree.AppliedZxid() {
+		found = s.inferrer.infer(r)
+	} else {
+		txn, out := znode.Evaluate(s.tree, r)
+		found = s.subtree().results(r, &txn, &out)
+		for i := range found {
+			z := s.node(found[i].Path)
+			if found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral; s.showsValues(&found[i]) {
+				found[i].Old = valueOf(z)
+			}
+		}
+		s.events = s.tree.ApplyTxn(r, &txn, s.events[:0])
+		for i := range found {
+			if s.showsValues(&found[i]) {
+				found[i].New = valueOf(s.node(found[i].Path))
+			}
+		}
+	}
+	for _, c := range found {
+		s.deletions.add(s.Query, &c, s.previous)
+		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
+		if c.Committed = r.Zxid <= s.committed; s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
+			s.h.Changes = append(s.h.Changes, c)
+		}
+	}
+	if s.previous, s.h.UndoHint = r.Zxid, s.deletions.latest; r.Op == wire.OpCloseSession {
+		delete(s.deletions.open, r.Session.String())
+	}
+}
+
+func (s *scan) showsValues(c *Change) bool {
+	return s.IncludeValues && c.Result == "ok" && s.hasPath(c.Path)
+}

@@ -1,0 +1,120 @@
+package history
+
+import (
+	"slices"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/authn"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// identity returns a client's identity without the hash of its password.
+func identity(id wire.ID) string {
+	name := authn.UserName(id)
+	if name == "" {
+		return id.Scheme
+	}
+	return id.Scheme + ":" + name
+}
+
+// results lists the changes of an evaluated record that match the query.
+func (q Query) results(r *schema.Record, txn *znode.Txn, out *znode.Outcome) (list []Change) {
+	switch m := r.Request.(type) {
+	case *wire.Multi:
+		return q.multi(r, m, txn, out)
+	case nil, *wire.DeleteContainer:
+		return q.removed(r, txn)
+	}
+	if path, wrote := target(r.Request); wrote && (out.Err != wire.OK || !isOptionalRemove(r.Request)) {
+		if path = wire.CreatedPath(path, out.Body); q.hasPath(path) {
+			list = append(list, change(r, r.Op.String(), path, result(out.Err)))
+		}
+		return list
+	}
+	return q.removed(r, txn)
+}
+
+// removed lists the deletions of znodes that the request does not name, such as ephemerals deleted with their session.
+func (q Query) removed(r *schema.Record, txn *znode.Txn) (list []Change) {
+	for _, c := range txn.Changes {
+		if (c.Kind == znode.ChangeDelete || c.Kind == znode.ChangeSetData) && q.hasPath(c.Path) {
+			list = append(list, change(r, operation(r), c.Path, "ok"))
+		}
+	}
+	return list
+}
+
+// operation returns the name of a record's operation. A closeSession that the client did not request is named
+// "expireSession".
+func operation(r *schema.Record) string {
+	if r.Op == wire.OpCloseSession && r.SessionGeneration == 0 {
+		return "expireSession"
+	}
+	return r.Op.String()
+}
+
+// multi lists the operations of a multi that match the query.
+func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode.Outcome) (list []Change) {
+	reply, _ := out.Body.(*wire.MultiReply)
+	changes := txn.Changes
+	for i, op := range m.Ops {
+		path, wrote := target(op)
+		paths, res := []string{path}, result(out.Err)
+		_, idle := slices.BinarySearch(txn.NoOps, i)
+		switch {
+		case !wrote || idle:
+			continue
+		case reply == nil:
+		case reply.Results[i].Op == wire.OpError:
+			if res = result(reply.Results[i].Err); reply.Results[i].Err == wire.OK { // this operation was rolled back because a later one in the multi failed
+				res = ResultRolledBack
+			}
+		case op.Op() == wire.OpDelete || isOptionalRemove(op):
+			paths, changes = removedUpTo(changes, path)
+		default:
+			paths[0] = wire.CreatedPath(path, reply.Results[i].Body)
+		}
+		for _, path := range paths {
+			if q.hasPath(path) {
+				list = append(list, change(r, "multi "+op.Op().String(), path, res))
+			}
+		}
+	}
+	return list
+}
+
+// removedUpTo splits off, from the start of a multi's changes, the paths that one removal operation has deleted. They
+// end with the operation's own path, which a recursive removal deletes last.
+func removedUpTo(changes []znode.Change, path string) (paths []string, rest []znode.Change) {
+	for i, c := range changes {
+		if c.Kind != znode.ChangeDelete {
+			continue
+		}
+		if paths = append(paths, c.Path); c.Path == path {
+			return paths, changes[i+1:]
+		}
+	}
+	return paths, nil
+}
+
+// isOptionalRemove reports whether a request is a removal that also succeeds if there is nothing to remove.
+func isOptionalRemove(req wire.Request) bool {
+	return req.Op() == wire.OpTryRemove || req.Op() == wire.OpRemoveRecursive
+}
+
+func result(err wire.ErrorCode) string {
+	if err == wire.OK {
+		return "ok"
+	}
+	return err.Error()
+}
+
+// target returns the path that a request changes, if it changes one.
+func target(req wire.Request) (path string, changes bool) {
+	switch req.(type) {
+	case *wire.Create, *wire.Delete, *wire.SetData, *wire.SetACL, *wire.TryRemove, *wire.RemoveRecursive, *wire.RaiseVersions:
+		return wire.PathOf(req), true
+	}
+	return "", false
+}

@@ -1,0 +1,56 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"troupe/actors"
+	"troupe/actors/admin/monitor"
+)
+
+// restrictUmask adds the umask from a ClickHouse Keeper configuration to the process's umask.
+func restrictUmask(bits int) {
+	if bits != 0 {
+		syscall.Umask(bits | syscall.Umask(0o777))
+	}
+}
+
+const (
+	leadershipCheckInterval = time.Second
+	// transferBackoff is the pause between leadership transfers. It limits the elections if a transfer fails, or if the
+	// servers' configurations disagree about priorities.
+	transferBackoff = 10 * time.Second
+)
+
+// avoidLeadership implements priority 0 of a Keeper configuration: whenever this server leads, it transfers leadership
+// to a healthy voter with another priority. It still takes part in elections, because it may be the only server with
+// the latest writes.
+func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Server, log zerolog.Logger) {
+	never := f.Config.Keeper.PriorityZeroServers
+	if !slices.Contains(never, f.Config.MyID) {
+		return
+	}
+	for wait := leadershipCheckInterval; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		if wait = leadershipCheckInterval; f.Mode() != monitor.ModeLeader {
+			continue
+		}
+		r := f.Health(nil)
+		for _, m := range r.Members {
+			if _, err := r.LeadershipTransferTarget(m.ID); err == nil && !slices.Contains(never, m.ID) {
+				log.Info().Str("code", "leadership_transfer_by_priority").Int64("to", int64(m.ID)).Msg("transferring leadership, because this server has priority 0")
+				s.TransferLeadership(m.ID)
+				wait = transferBackoff
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package peermsg
+
+import (
+	"slices"
+
+	"troupe/wire"
+)
+
+// Epoch numbers do not identify a history. If a server comes back with an old copy of its disk, and forms a quorum with
+// others that also lack the latest epochs, epochs and zxids are used a second time. So each leader draws a random
+// number when it is elected, and servers store these numbers with their logs.
+
+// LeaderTenure is the period in which one server leads. It covers the epochs from First up to the next tenure.
+type LeaderTenure struct {
+	First  wire.Epoch
+	Number uint64 // random id of the tenure; 0 if unknown
+}
+
+// EpochHistory lists the leader tenures that produced a log's records, oldest first. The oldest ones may be missing. A
+// tenure may be preceded by a marker entry with the same first epoch, whose Number field holds the last zxid before
+// that tenure.
+type EpochHistory []LeaderTenure
+
+// maxTenures is the maximum number of entries in an EpochHistory.
+const maxTenures = 128
+
+// Append returns the history with t appended. t replaces the tenures from its first epoch on.
+func (h EpochHistory) Append(t LeaderTenure) EpochHistory {
+	for len(h) > 0 && h[len(h)-1].First >= t.First {
+		h = h[:len(h)-1]
+	}
+	return h.add(t)
+}
+
+func (h EpochHistory) add(t LeaderTenure) EpochHistory {
+	return append(slices.Clone(h[max(0, len(h)+1-maxTenures):]), t)
+}
+
+// AppendAfter is like Append, but also records the last zxid from which the tenure t continues.
+func (h EpochHistory) AppendAfter(last wire.Zxid, t LeaderTenure) EpochHistory {
+	return h.Append(LeaderTenure{t.First, uint64(last)}).add(t)
+}
+
+// WasDiscardedByLaterLeader reports whether a later leader has discarded the record at z, because its tenure is known to continue
+// from an earlier zxid. The log itself cannot show that once it is trimmed.
+func (h EpochHistory) WasDiscardedByLaterLeader(z wire.Zxid) bool {
+	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch(); i-- {
+		if h[i-1].First != h[i].First { // skip a tenure without a marker entry: the zxid from which it continues is unknown
+			return false
+		}
+		i--
+		if last := wire.Zxid(h[i].Number); last.Epoch() <= z.Epoch() {
+			return last < z
+		}
+	}
+	return false
+}
+
+// ValidUpToEpoch returns the reliable part of a stored history, given the server's current epoch or that of its last
+// record. That epoch may be later than the history, because a release that does not store tenures may have run since.
+func (h EpochHistory) ValidUpToEpoch(latest wire.Epoch) EpochHistory {
+	if n := len(h); n > 0 && h[n-1].First < latest {
+		return h.Append(LeaderTenure{First: h[n-1].First + 1})
+	}
+	return h
+}
+
+// number returns the random number of the tenure that covers an epoch, or 0 if it is not known.
+func (h EpochHistory) number(e wire.Epoch) uint64 {
+	for _, t := range slices.Backward(h) {
+		if t.First <= e {
+			return t.Number
+		}
+	}
+	return 0
+}
+
+// DivergesAt reports whether the two histories are known to have different leaders for epoch e.
+func (h EpochHistory) DivergesAt(o EpochHistory, e wire.Epoch) bool {
+	mine, theirs := h.number(e), o.number(e)
+	return mine != 0 && theirs != 0 && mine != theirs
+}
