@@ -12,8 +12,9 @@ import (
 // loop pauses after each batch while the server is busy, and the storm waits in the kernel's listen queue.
 const (
 	acceptBatch = 16
-	// maxAcceptPause keeps a server that is always busy accepting about 800 connections per second.
-	maxAcceptPause = 20 * time.Millisecond
+	// maxAcceptPause keeps a server that is always busy accepting about 3,000 connections per second, so that the
+	// clients of a failed server reconnect before their sessions expire.
+	maxAcceptPause = 4 * time.Millisecond
 	// maxRunnable is the number of goroutines that may wait for a CPU in a server that does not count as busy.
 	maxRunnable = 2
 )

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPacing_PauseEndsWithTheBacklogOrAtItsLimit(t *testing.T) {
-	for busyFor, want := range map[time.Duration]time.Duration{0: time.Millisecond, 5 * time.Millisecond: 5 * time.Millisecond, time.Hour: maxAcceptPause} {
+	for busyFor, want := range map[time.Duration]time.Duration{0: time.Millisecond, 3 * time.Millisecond: 3 * time.Millisecond, time.Hour: maxAcceptPause} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			pauseWhile(func() bool { return time.Since(began) < busyFor })
