@@ -63,8 +63,8 @@ func TestTroubleshooting_PageQuotesOnlyMessagesThatExistInSource(t *testing.T) {
 func TestLimits_DocumentedLimitsMatchTheCode(t *testing.T) {
 	limits := pageNamed(t, "limits").Text()
 	for _, l := range []struct{ page, folder, code string }{
-		{"a connect request | 1 KiB", "actors/clientconn/session", `maxHello\s+= 1 << 10`},
-		{"| 512, `globalOutstandingLimit`", "actors/clientconn/gateway", `perSession = 512`},
+		{"a connect request | 1 KiB", "actors/clientconn/session", `maxConnectRequestBytes\s+= 1 << 10`},
+		{"| 512, `globalOutstandingLimit`", "actors/clientconn/gateway", `maxOutstandingPerConn = 512`},
 		{"one per 4 KiB of request or reply", "cluster/fair", `UnitBytes = 4 << 10`},
 		{"latency plus 3 ms", "cluster/fair", `queueDelay = 3 \* time.Millisecond`},
 		{"at least 2 % of the memory limit", "actors/admission", `minHolding\s+= 2\b`},
