@@ -62,13 +62,13 @@ func decrypt(by pkix.AlgorithmIdentifier, data []byte, password string) ([]byte,
 			block, err = des.NewTripleDESCipher(pkcs12KDF(p.Salt, password, p.Iterations, 1, 24))
 		}
 	default:
-		return nil, fmt.Errorf("the store is encrypted with the algorithm %s", by.Algorithm)
+		return nil, fmt.Errorf("the store is encrypted with the algorithm %s, which Troupe does not support", by.Algorithm)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if len(data) == 0 || len(data)%block.BlockSize() != 0 || len(start) != block.BlockSize() {
-		return nil, errors.New("the encrypted data has an invalid length")
+		return nil, errors.New("the encrypted data in the key store or trust store has an invalid length; the file may be damaged")
 	}
 	plain := make([]byte, len(data))
 	cipher.NewCBCDecrypter(block, start).CryptBlocks(plain, data)
@@ -100,7 +100,7 @@ func pbes2(parameters []byte, password string) (cipher.Block, []byte, error) {
 		by = sha1.New
 	}
 	if !p.Key.Algorithm.Equal(oidPBKDF2) || by == nil || length == 0 || k.Iterations < 1 || k.Iterations > maxIterations {
-		return nil, nil, fmt.Errorf("the store is encrypted with %s, %s and %s", p.Key.Algorithm, k.Hash.Algorithm, p.Cipher.Algorithm)
+		return nil, nil, fmt.Errorf("the store is encrypted with unsupported settings (key derivation %s, hash %s, cipher %s)", p.Key.Algorithm, k.Hash.Algorithm, p.Cipher.Algorithm)
 	}
 	key, err := pbkdf2.Key(by, password, k.Salt, k.Iterations, length)
 	if err != nil {

@@ -39,7 +39,7 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 		for _, c := range entry.CertificateChain {
 			parsed, err := x509.ParseCertificate(c.Content)
 			if err != nil {
-				return nil, fmt.Errorf("the certificate of %q: %w", alias, err)
+				return nil, fmt.Errorf("cannot read the certificate of the key store entry %q: %w", alias, err)
 			}
 			list = append(list, parsed)
 		}
@@ -65,7 +65,7 @@ func jksTrustedCertificates(data []byte, password string) ([]*x509.Certificate, 
 		if store.IsPrivateKeyEntry(alias) {
 			chain, err := store.GetPrivateKeyEntryCertificateChain(alias)
 			if err != nil || len(chain) == 0 {
-				return nil, fmt.Errorf("%q has no certificate: %w", alias, err)
+				return nil, fmt.Errorf("the key store entry %q has no certificate: %w", alias, err)
 			}
 			der = chain[0].Content
 		} else {

@@ -80,11 +80,11 @@ func kind(data []byte) format {
 func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a key of type %T cannot sign", key)
+		return tls.Certificate{}, fmt.Errorf("the private key has the unsupported type %T, which cannot sign", key)
 	}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a key of type %T cannot be compared", key)
+		return tls.Certificate{}, fmt.Errorf("the private key has the unsupported type %T, which cannot be compared with a certificate's public key", key)
 	}
 	for _, leaf := range list {
 		if !public.Equal(leaf.PublicKey) {
@@ -100,7 +100,7 @@ func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 			last = next
 		}
 	}
-	return tls.Certificate{}, errors.New("there is no certificate for its private key")
+	return tls.Certificate{}, errors.New("the key store has no certificate for its private key")
 }
 
 // issuer returns the certificate in list that signed the given one. It returns nil if there is none, or if the given

@@ -46,8 +46,8 @@ func pkcs12TrustedCertificates(data []byte, password string) ([]*x509.Certificat
 		list = append(list, c.Leaf)
 	}
 	if len(list) == 0 {
-		return nil, errors.New("none of its certificates has Java's trust attribute: " +
-			"'keytool -importcert -keystore trust.p12 -file ca.crt' creates a trust store")
+		return nil, errors.New("the PKCS12 trust store has no certificate with Java's trust attribute; " +
+			"to create a usable trust store, run 'keytool -importcert -keystore trust.p12 -file ca.crt'")
 	}
 	return list, nil
 }
@@ -149,7 +149,7 @@ func readSafe(data []byte, password string) (*safe, error) {
 func decode(b []byte, into any) error {
 	rest, err := asn1.Unmarshal(b, into)
 	if err == nil && len(rest) > 0 {
-		err = errors.New("the store has trailing data")
+		err = errors.New("the PKCS12 store has trailing data, and may be damaged")
 	}
 	return err
 }
@@ -173,7 +173,7 @@ func (c *content) open(password string) (plain []byte, err error) {
 		}
 		return decrypt(e.Content.Algorithm, e.Content.Data, password)
 	}
-	return nil, fmt.Errorf("a part of type %s", c.Type)
+	return nil, fmt.Errorf("the PKCS12 store has a part of the unsupported content type %s", c.Type)
 }
 
 // add stores the key or certificate in a PKCS12 SafeBag. It ignores other kinds of bags, such as passwords.

@@ -58,7 +58,7 @@ func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (
 	case <-e.ready:
 		return e.value, e.old, e.err
 	case <-ctx.Done():
-		return value, false, fmt.Errorf("no answer in time: %w", ctx.Err())
+		return value, false, fmt.Errorf("the certificate revocation check (CRL or OCSP) got no answer in time: %w", ctx.Err())
 	}
 }
 

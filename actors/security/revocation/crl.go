@@ -134,11 +134,11 @@ func (s *scope) covers(cert *x509.Certificate) error {
 	}
 	switch {
 	case s.Indirect || s.Reasons.BitLength > 0 || len(s.Point.Relative) > 0:
-		return errors.New("this kind of CRL is not supported")
+		return errors.New("this kind of CRL is not supported: it is indirect, covers only some revocation reasons, or has a relative distribution point name")
 	case s.Attributes || s.Users && cert.IsCA || s.Issuers && !cert.IsCA:
-		return errors.New("the CRL covers other certificates")
+		return errors.New("the CRL covers other certificates: its issuingDistributionPoint excludes this kind of certificate")
 	case len(s.Point.Names) > 0 && !slices.ContainsFunc(s.Point.Names, named):
-		return errors.New("the CRL is for another distribution point")
+		return errors.New("the downloaded CRL is for another distribution point than the one that the certificate names")
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (c *Checker) fetch(q *http.Request, limit int64, wait time.Duration) ([]byt
 	case err != nil:
 		return nil, nil, fmt.Errorf("%s: %w", q.URL.Redacted(), err)
 	case int64(len(data)) > limit:
-		return nil, nil, fmt.Errorf("%s answers with more than %d bytes", q.URL.Redacted(), limit)
+		return nil, nil, fmt.Errorf("the CRL or OCSP response from %s has more than %d bytes, which is the limit", q.URL.Redacted(), limit)
 	}
 	return data, answer.Header, nil
 }

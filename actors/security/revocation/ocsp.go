@@ -104,7 +104,7 @@ func trusted(r *ocsp.Response, issuer *x509.Certificate, now time.Time) (time.Ti
 	case signer == nil || signer.Equal(issuer):
 		return until, nil
 	case !slices.Contains(signer.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning):
-		return until, errors.New("the OCSP response's signer is not authorized")
+		return until, errors.New("the OCSP response's signer is not authorized: its certificate lacks the extended key usage OCSPSigning")
 	case now.Before(signer.NotBefore) || now.After(signer.NotAfter):
 		return until, errors.New("the OCSP signer's certificate has expired")
 	}

@@ -106,7 +106,7 @@ func ParseRules(s string) ([]Rule, error) {
 	for rest := s; strings.TrimSpace(rest) != ""; {
 		m := ruleForm.FindStringSubmatch(rest)
 		if m == nil {
-			return nil, fmt.Errorf("want DEFAULT or RULE:[n:format](match)s/from/to/ at %q", strings.TrimSpace(rest))
+			return nil, fmt.Errorf("invalid auth_to_local rule: want DEFAULT or RULE:[n:format](match)s/from/to/ at %q", strings.TrimSpace(rest))
 		}
 		rest = rest[len(m[0]):]
 		r, err := newRule(m)
@@ -125,11 +125,11 @@ func newRule(m []string) (r Rule, err error) {
 	}
 	r = Rule{format: m[3], to: parameter.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), all: m[7] != ""}
 	if r.components, err = strconv.Atoi(m[2]); err != nil || r.components < 1 || r.components > 2 {
-		return r, fmt.Errorf("a rule for %s components: a principal has 1 or 2", m[2])
+		return r, fmt.Errorf("an auth_to_local rule is for principals with %s components, but a Kerberos principal has 1 or 2", m[2])
 	}
 	for _, p := range parameter.FindAllString(r.format, -1) {
 		if n, err := strconv.Atoi(p[1:]); err != nil || n > r.components {
-			return r, fmt.Errorf("%s in a rule for %d components", p, r.components)
+			return r, fmt.Errorf("an auth_to_local rule refers to %s, but is for principals with only %d components", p, r.components)
 		}
 	}
 	if m[4] != "" {

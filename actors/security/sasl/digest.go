@@ -83,17 +83,17 @@ func (s *digestServer) Step(token []byte) (StepResult, error) {
 func (s *digestServer) check(d directives) error {
 	for name, want := range map[string]string{"nonce": s.nonce, "nc": "00000001", "realm": digestRealm} {
 		if d[name] != want {
-			return fmt.Errorf("%w: its %s is not the server's", ErrMalformed, name)
+			return fmt.Errorf("%w: the %s in the client's DIGEST-MD5 response is not the value that the server expects", ErrMalformed, name)
 		}
 	}
 	if !strings.EqualFold(d["digest-uri"], digestURI) {
-		return fmt.Errorf("%w: its digest-uri is not %s", ErrMalformed, digestURI)
+		return fmt.Errorf("%w: the digest-uri in the client's DIGEST-MD5 response is not %s", ErrMalformed, digestURI)
 	}
 	if qop := d["qop"]; qop != "" && qop != "auth" {
-		return fmt.Errorf("%w: the only supported qop is auth", ErrMalformed)
+		return fmt.Errorf("%w: the client asks for an unsupported DIGEST-MD5 quality of protection; the only supported qop is auth", ErrMalformed)
 	}
 	if d["username"] == "" || d["cnonce"] == "" {
-		return fmt.Errorf("%w: no username or no cnonce", ErrMalformed)
+		return fmt.Errorf("%w: the client's DIGEST-MD5 response has no username or no cnonce", ErrMalformed)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (c *digestClient) Step(token []byte) (next []byte, done bool, err error) {
 		return []byte{}, false, nil
 	case c.want != "":
 		if string(token) != c.want {
-			return nil, false, fmt.Errorf("%w: the server does not prove that it knows the password", ErrMalformed)
+			return nil, false, fmt.Errorf("%w: in the DIGEST-MD5 exchange, the server does not prove that it knows the password", ErrMalformed)
 		}
 		return nil, true, nil
 	}
@@ -186,7 +186,7 @@ func parseDirectives(token []byte) (directives, error) {
 			return nil, fmt.Errorf("%w: a DIGEST-MD5 directive is repeated", ErrMalformed)
 		}
 		if d[name], rest, ok = parseValue(strings.TrimLeft(after, " \t\r\n")); !ok {
-			return nil, fmt.Errorf("%w: a quote is not closed", ErrMalformed)
+			return nil, fmt.Errorf("%w: a quote is not closed in a DIGEST-MD5 directive", ErrMalformed)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func altText(n asn1.RawValue) (string, error) {
 	case altAddress:
 		a, ok := netip.AddrFromSlice(n.Bytes)
 		if !ok {
-			return "", errors.New("an alternative name is not a valid IP address")
+			return "", errors.New("a subject alternative name in the client's certificate is not a valid IP address")
 		}
 		return FormatIPLikeJava(a.Unmap()), nil
 	case altObject:
@@ -63,7 +63,7 @@ func altText(n asn1.RawValue) (string, error) {
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))
 		return id.String(), err
 	}
-	return "", fmt.Errorf("alternative names of type %d have no text form", n.Tag)
+	return "", fmt.Errorf("subject alternative names of type %d have no text form, so they cannot identify a client", n.Tag)
 }
 
 // byAltName extracts a client's ACL identity from the one subject alternative name that matches the rule.
@@ -79,11 +79,11 @@ func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 		}
 	}
 	if len(fitting) != 1 {
-		return "", fmt.Errorf("%d of its %d alternative names of type %d match, want exactly one", len(fitting), len(names), rule.Kind)
+		return "", fmt.Errorf("%d of the client certificate's %d subject alternative names of type %d match the configured pattern; want exactly one", len(fitting), len(names), rule.Kind)
 	}
 	found := rule.Extract.FindStringSubmatch(fitting[0])
 	if found == nil || found[rule.Group] == "" {
-		return "", fmt.Errorf("the extraction pattern does not match its alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
+		return "", fmt.Errorf("cannot derive the client's identity from its certificate: the extraction pattern does not match the subject alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
 	}
 	return found[rule.Group], nil
 }

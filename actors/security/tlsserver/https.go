@@ -42,7 +42,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 	}
 	policy, err := Open(s, "the admin server's certificates", log)
 	if err != nil {
-		return nil, fmt.Errorf("TLS of the admin server: %w", err)
+		return nil, fmt.Errorf("cannot set up TLS of the admin server: %w", err)
 	}
 	o := &AdminTLS{TLS: policy.tls, need: h.NeedCert}
 	if clients == nil || clients.TrustStore.Path == "" {
@@ -87,7 +87,7 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 	}
 	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true, VerifyConnection: func(cs tls.ConnectionState) error {
 		if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
-			return errors.New("the admin server's certificate differs from the one in this zoo.cfg")
+			return errors.New("the admin server's certificate differs from the one in the key store that this zoo.cfg names")
 		}
 		return nil
 	}}, nil

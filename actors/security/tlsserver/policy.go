@@ -99,7 +99,7 @@ func unverified(a tls.ClientAuthType) tls.ClientAuthType {
 // verify checks a client's certificate.
 func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own tlsstore.KeyMaterial, remote net.Addr) error {
 	if t.settings.Suites != nil && !slices.Contains(t.settings.Suites, cs.CipherSuite) {
-		return fmt.Errorf("ssl.ciphersuites does not have %s", tls.CipherSuiteName(cs.CipherSuite))
+		return fmt.Errorf("the client's cipher suite is not allowed: ssl.ciphersuites does not have %s", tls.CipherSuiteName(cs.CipherSuite))
 	}
 	if len(cs.PeerCertificates) == 0 {
 		return nil
@@ -126,7 +126,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 func (t *Policy) verifyAddress(late context.Context, leaf *x509.Certificate, remote net.Addr) error {
 	tcp, ok := remote.(*net.TCPAddr)
 	if !ok {
-		return errors.New("the client has no address")
+		return errors.New("cannot verify the client's certificate against its address: the connection has no TCP address")
 	}
 	err := trust.VerifyHost(leaf, tcp.IP.String())
 	if err == nil || !t.settings.ReverseLookup {

@@ -138,7 +138,7 @@ func ReadPEM(path string) ([]byte, error) {
 func readStore(path string) ([]byte, error) {
 	data, err := properties.ReadFilePrefix(path, maxStore+1)
 	if len(data) > maxStore {
-		return nil, errors.New("larger than 16 MiB, the limit for a key store or trust store")
+		return nil, errors.New("the file is larger than 16 MiB, the limit for a key store or trust store")
 	}
 	return data, err
 }

@@ -43,7 +43,7 @@ func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) 
 		return nil, errors.New("the peer presents no certificate")
 	}
 	if a == nil {
-		return nil, errors.New("there is no trust store")
+		return nil, errors.New("cannot verify the peer's certificate: there is no trust store")
 	}
 	leaf := shown[0]
 	if slices.ContainsFunc(a.list, leaf.Equal) {
@@ -87,9 +87,9 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 			_, insecure := errors.AsType[x509.InsecureAlgorithmError](failed)
 			switch {
 			case insecure:
-				return fmt.Errorf("%w: the certificate of %q is signed by %v", err, c.Subject, c.SignatureAlgorithm)
+				return fmt.Errorf("%w: the certificate of %q is signed by %v, an insecure signature algorithm", err, c.Subject, c.SignatureAlgorithm)
 			case failed != nil, bytes.Equal(c.RawIssuer, c.RawSubject) && !isAuthority(named):
-				return fmt.Errorf("%w: the trust store has a different certificate of %q: if that certificate was reissued, import the new one", err, named.Subject)
+				return fmt.Errorf("%w: the trust store has a different certificate of %q than the one in use: if that certificate was reissued, import the new one into the trust store", err, named.Subject)
 			case !isAuthority(named):
 				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as a CA (keytool -ext bc:c)", err, named.Subject)
 			}
@@ -104,9 +104,9 @@ func explain(err error, leaf *x509.Certificate) error {
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
 		switch invalid.Reason {
 		case x509.Expired:
-			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s", err, invalid.Cert.Subject, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter))
+			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s only", err, invalid.Cert.Subject, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter))
 		case x509.IncompatibleUsage:
-			return fmt.Errorf("%w: the extended key usage of the certificate of %q does not allow this use", err, leaf.Subject)
+			return fmt.Errorf("%w: the extended key usage of the certificate of %q does not allow this use (TLS client or server authentication)", err, leaf.Subject)
 		}
 	}
 	return err

@@ -52,7 +52,7 @@ func (c Credentials) Open() (*TicketSource, error) {
 	path = strings.TrimPrefix(path, "FILE:")
 	cache, err := credentials.LoadCCache(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the ticket cache %s (kinit fills it): %w", path, err)
+		return nil, fmt.Errorf("cannot read the ticket cache %s (run kinit to fill it): %w", path, err)
 	}
 	cl, err := client.NewFromCCache(cache, conf, client.DisablePAFXFAST(true))
 	if err != nil {
@@ -66,7 +66,7 @@ func (t *TicketSource) NewSASLClient(service string) (sasl.Client, error) {
 	service, _, _ = strings.Cut(service, "@")
 	ticket, key, err := t.GetServiceTicket(service)
 	if err != nil {
-		return nil, fmt.Errorf("get a ticket for %s: %w", service, err)
+		return nil, fmt.Errorf("cannot get a ticket for %s: %w", service, err)
 	}
 	return &initiator{ticket: ticket, key: key, client: t.Credentials.CName(), realm: t.Credentials.Domain()}, nil
 }

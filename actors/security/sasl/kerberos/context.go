@@ -50,12 +50,12 @@ func (c *context) wrap(message []byte) ([]byte, error) {
 // unwrap checks a message from the other side, and returns its content.
 func (c *context) unwrap(token []byte) ([]byte, error) {
 	if len(token) < headerSize || !bytes.HasPrefix(token, wrapped) {
-		return nil, fmt.Errorf("%w: the token is not a signed message (RFC 4121)", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: the Kerberos token is not a signed message (GSS-API Wrap token, RFC 4121)", sasl.ErrMalformed)
 	}
 	header, rest := bytes.Clone(token[:headerSize]), token[headerSize:]
 	size, turned := int(binary.BigEndian.Uint16(header[4:])), int(binary.BigEndian.Uint16(header[6:]))
 	if header[2]&sealed != 0 || size > len(rest) || (header[2]&fromAcceptor != 0) == c.acceptor {
-		return nil, fmt.Errorf("%w: the message is encrypted, too short, or has the wrong direction flag", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: the client or server sent a Kerberos GSS-API message that is encrypted, too short, or has the wrong direction flag", sasl.ErrMalformed)
 	}
 	if len(rest) > 0 {
 		turned %= len(rest)
@@ -68,7 +68,7 @@ func (c *context) unwrap(token []byte) ([]byte, error) {
 		return nil, err
 	}
 	if !bytes.Equal(have, want) {
-		return nil, fmt.Errorf("%w: the checksum is wrong", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: the checksum of a Kerberos GSS-API message is wrong", sasl.ErrMalformed)
 	}
 	return message, nil
 }

@@ -123,13 +123,13 @@ func (s *Service) decryptionKey(t *messages.Ticket, web bool) (*keytab.Keytab, e
 	if err != nil {
 		return nil, err
 	}
-	why := errors.New("the keytab has no key of the ticket's type")
+	why := errors.New("the keytab has no key of the ticket's encryption type")
 	for _, e := range keys.Entries {
 		if !s.accepts(e.Principal.String(), web) || e.Key.KeyType != t.EncPart.EType {
 			continue
 		}
 		if err := t.Decrypt(e.Key); err != nil {
-			why = fmt.Errorf("no key in the keytab decrypts it; the keytab may predate the last change of the key or password: %v", err)
+			why = fmt.Errorf("no key in the keytab decrypts the Kerberos ticket; the keytab may predate the last change of the key or password: %v", err)
 			continue
 		}
 		e.Principal.Realm, e.Principal.Components = t.Realm, t.SName.NameString
@@ -139,7 +139,7 @@ func (s *Service) decryptionKey(t *messages.Ticket, web bool) (*keytab.Keytab, e
 		return one, nil
 	}
 	if want := name(t.SName, t.Realm); want != s.principal {
-		why = fmt.Errorf("the ticket is for %q, and this server is %s", want, s.principal)
+		why = fmt.Errorf("the ticket is for %q, but this server's Kerberos principal is %s", want, s.principal)
 	}
 	return nil, fmt.Errorf("%w: %w", errTicket, why)
 }
