@@ -82,7 +82,7 @@ func (s *Server) usageForPeers() json.RawMessage {
 // PeerUsage asks another member for its busiest clients and paths.
 func (s *Server) PeerUsage(ctx context.Context, id wire.ServerID) (u admission.Usage, err error) {
 	if s.network == nil {
-		return u, errors.New("this server is standalone")
+		return u, errors.New("cannot ask other servers for their busiest clients: this server is standalone")
 	}
 	b, err := s.network.FetchClientUsage(ctx, id)
 	if err == nil {

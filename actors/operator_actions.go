@@ -63,7 +63,7 @@ func (s *Server) tellPeer(m any) {
 func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why string, err error) {
 	answer, err := s.system.Root.RequestFuture(s.root, &replica.MembershipRequest{Request: w}, within).Result()
 	if err != nil {
-		return "", fmt.Errorf("the server has not answered within %v: %w", within, err)
+		return "", fmt.Errorf("the server has not answered the membership request within %v: %w", within, err)
 	}
 	a := answer.(*replica.MembershipReply)
 	return a.PendingReason, a.Err

@@ -60,5 +60,5 @@ func (s *Server) awaitRestored(at wire.Zxid) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the snapshot is stored, but the server is still not serving it after %v: see the log", restoreTimeout)
+	return fmt.Errorf("the restored snapshot is on disk, but the server is still not serving its data after %v: see the server's log", restoreTimeout)
 }

@@ -200,7 +200,7 @@ func (s *Server) Lives(within time.Duration) bool {
 func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStats, error) {
 	answer, err := s.system.Root.RequestFuture(s.root, &tree.GetStats{IncludeLists: lists}, within).Result()
 	if err != nil {
-		return nil, fmt.Errorf("the server's state could not be read within %v: %w", within, err)
+		return nil, fmt.Errorf("the server's data tree statistics could not be read within %v: %w", within, err)
 	}
 	d, _ := answer.(*responder.TreeStats)
 	return d, nil

@@ -128,7 +128,7 @@ func (c *Controller) Start() {
 	defer c.mu.Unlock()
 	var err error
 	if c.gate, err = newPollGate(c.resumeCPU); err != nil {
-		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create a pipe; under overload, light clients will see a higher latency")
+		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create the OS pipe that is used to schedule clients fairly; the server keeps running, but under overload, clients that send few requests will see a higher latency")
 	}
 	c.ticker = time.AfterFunc(tickInterval, func() {
 		c.mu.Lock()

@@ -142,14 +142,14 @@ func (c *Controller) refuse(refusedClient *client, percent int64, now time.Durat
 	switch {
 	case refusedClient == nil && g.logged != nil:
 		g.logged = nil
-		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: no client is refused any longer")
+		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: the server no longer refuses any client's new watches, ephemerals or sessions")
 	case refusedClient != nil && (g.loggedAt == 0 || now-g.loggedAt >= time.Minute || refusedClient != g.logged && now-g.loggedAt >= 5*time.Second):
 		g.logged, g.loggedAt = refusedClient, now
 		r := refusedClient.held.largest()
 		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", refusedClient.id).Stringer("resource", r).
 			Int64("count", refusedClient.held[r].Count).Int64("bytes", refusedClient.held[r].Bytes).Int64("percent", percent).
-			Msg("memory is low: the client that holds the most of this resource is refused more, and other clients are not affected; " +
-				"fix or restart that application (see troupe top), or give the server more memory")
+			Msg("memory is low: the server refuses new watches, ephemerals or sessions to the client that uses the most memory (see the field holder), " +
+				"and other clients are not affected; fix or restart that application (see troupe top), or give the server more memory")
 	}
 }
 

@@ -75,6 +75,6 @@ func (p *parser) warnOfKeeperACLChanges(c *Config) {
 		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
 	}
 	if e := p.entries[fourLetterWordsKey]; e.line != 0 && e.value != "*" && c.Admin.Enabled {
-		p.warn(e, "also applies over HTTP: /api/v1/commands answers 403 for other words")
+		p.warn(e, "also applies over HTTP: /api/v1/commands answers 403 for four-letter words that are not in this list")
 	}
 }

@@ -82,7 +82,7 @@ func clientLogin(path string, java map[string]string) (SASLClientFactory, error)
 	case "DigestLoginModule":
 		user, password := m.Options["username"], sasl.Password(m.Options["password"])
 		if user == "" {
-			return nil, fmt.Errorf("line %d: no username", m.Line)
+			return nil, fmt.Errorf("line %d: no username in the JAAS login module", m.Line)
 		}
 		return func(string) (sasl.Client, error) { return sasl.NewDigestClient(user, password), nil }, nil
 	case "Krb5LoginModule":

@@ -101,7 +101,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 		case rest[0] == '\\':
 			i++
 		case rest[0] == '[' && inClass:
-			return nil, errors.New("[ within [ ] is not supported in Troupe's regular expressions")
+			return nil, errors.New("nested character classes ([ within [ ]) are not supported in Troupe's regular expressions")
 		case rest[0] == '[':
 			inClass = true
 			if strings.HasPrefix(rest, "[^") {

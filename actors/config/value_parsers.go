@@ -145,7 +145,7 @@ func parseNumber(s string) (int64, error) {
 	if len(s) > 2 && (s[:2] == "0x" || s[:2] == "0X") {
 		digits, base = s[2:], 16
 		if digits[0] == '-' || digits[0] == '+' {
-			return 0, errors.New("sign inside a number")
+			return 0, errors.New("a hexadecimal number must not have a sign after 0x")
 		}
 	}
 	return strconv.ParseInt(digits, base, 32)

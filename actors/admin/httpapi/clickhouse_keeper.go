@@ -38,7 +38,7 @@ func (s *Server) ListenHTTPS() (net.Addr, error) {
 		return nil, err
 	}
 	if s.auth.operators != nil {
-		return nil, errors.New("the admin server already serves HTTPS on its main port")
+		return nil, errors.New("cannot open a separate HTTPS port (http_control.secure_port): the admin server already serves HTTPS on its main port")
 	}
 	s.auth.operators = operators
 	return s.front.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, s.route)

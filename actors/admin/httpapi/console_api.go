@@ -256,7 +256,7 @@ func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids
 		err = wire.BadArguments
 	}
 	if closing := c.Close(ctx); closing != nil {
-		s.o.Log.Warn().Str("code", "console_session_not_closed").Err(closing).Msg("cannot close the session of a console edit; it will expire")
+		s.o.Log.Warn().Str("code", "console_session_not_closed").Err(closing).Msg("cannot close the temporary session that the web console opened to edit a znode; no action is needed, the session will expire")
 	}
 	return err
 }

@@ -69,7 +69,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, string(w), false)
-		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("operator's membership request applied")
+		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("an operator's membership request (such as leave, hold or resume) has been applied")
 	}
 	o.put("done", why == "")
 	o.put("why", why)

@@ -94,7 +94,7 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 	case strings.HasPrefix(name, "pprof/") && pprof.Lookup(name[len("pprof/"):]) != nil:
 		debug, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("debug"), "0"))
 		if err != nil {
-			return nil, http.StatusBadRequest, errors.New("debug: want 0, 1 or 2")
+			return nil, http.StatusBadRequest, errors.New("the parameter debug must be 0, 1 or 2")
 		}
 		s.profiling.Lock() // one profile at a time, since each allocates a copy of what it reports
 		defer s.profiling.Unlock()
@@ -109,7 +109,7 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 func record(r *http.Request, seconds int, start func(io.Writer) error, stop func()) (body []byte, status int, err error) {
 	seconds, err = strconv.Atoi(cmp.Or(r.URL.Query().Get("seconds"), strconv.Itoa(seconds)))
 	if most := int(maxProfile.Seconds()); err != nil || seconds < 1 || seconds > most {
-		return nil, http.StatusBadRequest, fmt.Errorf("seconds: want 1 to %d", most)
+		return nil, http.StatusBadRequest, fmt.Errorf("the parameter seconds must be from 1 to %d", most)
 	}
 	out := &cappedBuffer{full: make(chan struct{})}
 	if err := start(out); err != nil {

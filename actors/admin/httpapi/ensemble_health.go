@@ -65,7 +65,7 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 	for name, values := range query {
 		switch value := values[0]; {
 		case len(values) > 1:
-			return false, fmt.Errorf("%s is given more than once", name)
+			return false, fmt.Errorf("the URL parameter %s is given more than once", name)
 		case name == "require" && value == string(health.Healthy):
 			ok = ok && a.Status == health.Healthy
 		case name == "can_stop":

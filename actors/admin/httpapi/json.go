@@ -70,7 +70,7 @@ func writeValue(b *bytes.Buffer, v any, depth int) {
 	default:
 		text, err := json.Marshal(v) // Marshal escapes <, > and &, in case a browser takes the text for a page
 		if err != nil {
-			panic(fmt.Errorf("a value that is not JSON: %w", err))
+			panic(fmt.Errorf("bug: a value in an admin response cannot be encoded as JSON: %w", err))
 		}
 		b.Write(text)
 	}

@@ -86,7 +86,7 @@ func (l *Log) Close() {
 	select {
 	case <-l.done:
 	case <-time.After(closeTimeout):
-		l.o.Log.Error().Str("code", "audit_log_truncated").Msg("the end of the audit log is missing: it could not be written in time")
+		l.o.Log.Error().Str("code", "audit_log_truncated").Msg("the last events are missing from the audit log: they could not be written in time while the server was shutting down")
 	}
 }
 
@@ -103,7 +103,7 @@ func (l *Log) add(list ...event) {
 	if full() {
 		if now := time.Now(); now.Sub(l.warnedAt) > time.Minute {
 			l.warnedAt = now
-			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough")
+			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough, and its buffer is full; check the disk that holds the audit log")
 		}
 		if !l.o.BlockWhenFull {
 			l.dropped += max(len(list), len(list[0].deleted))

@@ -65,7 +65,7 @@ func parseXML(file, text string) (*Element, error) {
 		}
 	}
 	if len(document.Children) != 1 {
-		return nil, errors.New("want a single root element, <clickhouse>")
+		return nil, errors.New("invalid ClickHouse Keeper configuration: want a single root element, <clickhouse>")
 	}
 	return document.Children[0], nil
 }
@@ -80,7 +80,7 @@ func parseYAML(file, text string) (*Element, error) {
 	}
 	var second yaml.Node
 	if err := d.Decode(&second); err != io.EOF && (err != nil || second.Content[0].Tag != "!!null") {
-		return nil, errors.New("want a single YAML document, without a --- separator")
+		return nil, errors.New("invalid ClickHouse Keeper configuration: want a single YAML document, without a --- separator")
 	}
 	root, y := &Element{Name: rootName, File: file, Line: 1}, yamlFile{name: file}
 	for _, n := range document.Content {

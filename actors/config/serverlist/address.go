@@ -73,7 +73,7 @@ func (s *Server) parseAddresses(value string) error {
 				return err
 			}
 			if role != "" && t != s.Role {
-				return errors.New("the addresses of one server have different roles")
+				return errors.New("the addresses in one server line have different roles; use either participant or observer for all addresses")
 			}
 			role, s.Role = r, t
 		}

@@ -17,7 +17,7 @@ func ParseHost(s string) (string, error) {
 	if bracketed {
 		var ok bool
 		if inner, ok = strings.CutSuffix(inner, "]"); !ok {
-			return "", errors.New("[ without ]")
+			return "", errors.New("the address has an opening [ without ]")
 		}
 	}
 	addr, err := netip.ParseAddr(inner)
@@ -30,7 +30,7 @@ func ParseHost(s string) (string, error) {
 	}
 	for _, r := range inner {
 		if r <= ' ' || r == 0x7f || strings.ContainsRune(forbidden, r) {
-			return "", fmt.Errorf("%q cannot be in a host name", r)
+			return "", fmt.Errorf("the character %q cannot be in a host name", r)
 		}
 	}
 	if inner == "" {

@@ -46,7 +46,7 @@ func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next st
 	case l.Groups.IsHierarchical():
 		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 	case len(parts(q.Joining, ","))+len(parts(q.Leaving, ",")) == 0:
-		return "", errors.New("the request adds and removes no server")
+		return "", errors.New("the request adds and removes no server: a reconfig must name at least one joining or leaving server")
 	}
 	members := slices.Clone(l.Servers)
 	for _, line := range parts(q.Joining, ",") {
@@ -58,7 +58,7 @@ func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next st
 		if i := indexOf(l.Servers, s.ID); i < 0 {
 			l.Servers = append(l.Servers, s)
 		} else if was := l.Servers[i]; !was.SharesAddress(s) || was.Role != s.Role {
-			return "", fmt.Errorf("server %d has another address or role: remove it, then add it again", s.ID)
+			return "", fmt.Errorf("server %d is already a member with another address or role: remove it, then add it again", s.ID)
 		}
 	}
 	for _, number := range parts(q.Leaving, ",") {

@@ -151,7 +151,7 @@ func unique(servers []Server, rules Rules) error {
 			for _, port := range ports {
 				address := fmt.Sprintf("%s:%d", a.Host, port)
 				if other, ok := taken[address]; ok && other != s.ID {
-					return fmt.Errorf("servers %d and %d both have %s", other, s.ID, address)
+					return fmt.Errorf("servers %d and %d both have %s as an address; each server needs its own host and port", other, s.ID, address)
 				}
 				taken[address] = s.ID
 			}

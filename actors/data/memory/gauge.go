@@ -78,13 +78,13 @@ func (g *PressureGauge) step(percent int) (changed bool) {
 
 func (g *PressureGauge) logLevel(percent int) {
 	if g.level == fine {
-		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("memory use is back below the threshold")
+		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("this server's memory use is back below the threshold")
 		return
 	}
 	log := g.Log.With().Int("percent", percent).Int64("limit", GoMemoryLimit()).Int("memory.fullAt", g.FullPercent).Logger()
 	if g.level == full {
-		log.Warn().Str("code", "memory_full").Msg("this server's memory is full: writes that add data are rejected unless a quorum has free memory; " +
-			"give the servers more memory, or delete znodes; memory.fullAt sets this threshold, and 0 disables it")
+		log.Warn().Str("code", "memory_full").Msg("this server's memory is full: writes that add data are rejected unless a quorum of servers still has free memory; " +
+			"give the servers more memory, or delete znodes (memory.fullAt sets the threshold; 0 disables the check)")
 		return
 	}
 	log.Warn().Str("code", "memory_high").Msg("this server's memory is nearly full: raise its memory limit, or delete znodes")

@@ -102,7 +102,7 @@ func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
 	info, err := os.Stat(dataDir)
 	uid, failed := userOf(c.(*net.UnixConn))
 	if err = errors.Join(err, failed); err == nil && !((known(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
-		err = fmt.Errorf("the socket belongs to user %d, who does not own %s", uid, dataDir)
+		err = fmt.Errorf("refusing to use the local admin socket: the socket belongs to user %d, who does not own the data directory %s", uid, dataDir)
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.Close())

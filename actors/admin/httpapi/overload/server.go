@@ -68,7 +68,7 @@ func (s *Server) ServeListener(ln net.Listener, h http.HandlerFunc) {
 	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting())
 	go func() {
 		if err := server.Serve(waiting); !errors.Is(err, http.ErrServerClosed) {
-			s.log.Error().Str("code", "admin_server_stopped").Err(err).Stringer("address", ln.Addr()).Msg("the admin server has stopped; ZooKeeper clients are still served")
+			s.log.Error().Str("code", "admin_server_stopped").Err(err).Stringer("address", ln.Addr()).Msg("the admin HTTP server has stopped; ZooKeeper clients are still served")
 		}
 	}()
 }

@@ -83,7 +83,7 @@ func (r *Reader) next() ([]byte, error) {
 	method := head[sumSize]
 	packed, size := binary.LittleEndian.Uint32(head[sumSize+1:]), binary.LittleEndian.Uint32(head[sumSize+5:])
 	if packed < headSize || packed > MaxBlockSize || size > MaxBlockSize || method != methodLZ4 && method != methodNone {
-		return nil, fmt.Errorf("%w: a block of method %d with %d of %d bytes", ErrCorrupt, method, packed, size)
+		return nil, fmt.Errorf("%w: invalid block header (compression method %d, compressed size %d bytes, uncompressed size %d bytes)", ErrCorrupt, method, packed, size)
 	}
 	body, err := readGrowing(r.from, head[sumSize:], int(packed))
 	if err != nil {
@@ -91,14 +91,14 @@ func (r *Reader) next() ([]byte, error) {
 	}
 	var sum [sumSize]byte
 	if putSum(sum[:], body); sum != [sumSize]byte(head[:sumSize]) {
-		return nil, fmt.Errorf("%w: a wrong checksum", ErrCorrupt)
+		return nil, fmt.Errorf("%w: a block has a wrong checksum", ErrCorrupt)
 	}
 	if body = body[headSize:]; method == methodNone {
 		return body, nil
 	}
 	data := make([]byte, size)
 	if n, err := lz4.UncompressBlock(body, data); err != nil || n != int(size) {
-		return nil, fmt.Errorf("%w: %d of %d bytes: %v", ErrCorrupt, n, size, err)
+		return nil, fmt.Errorf("%w: decompressed %d of %d bytes: %v", ErrCorrupt, n, size, err)
 	}
 	return data, nil
 }
