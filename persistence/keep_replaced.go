@@ -57,7 +57,7 @@ func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
 		return "", err
 	}
 	if len(kept) >= MaxReplacedDataDirs {
-		return "", fmt.Errorf("%s already has %d directories %s%s* with replaced data: remove those that you no longer need", data, len(kept), metadata.DirName, before)
+		return "", fmt.Errorf("%s already has %d directories %s%s* with copies of replaced data, which is the limit: remove the copies that you no longer need", data, len(kept), metadata.DirName, before)
 	}
 	in.aside = NewReplacedDataSuffix(time.Now(), data, log)
 	return in.home.data + in.aside, nil

@@ -139,7 +139,7 @@ func (h dataDirs) clear(p generation) error {
 			err = h.files.SyncDir(dir)
 		}
 		if err != nil {
-			return fmt.Errorf("remove %s, which is not in use: %w", filepath.Join(dir, name), err)
+			return fmt.Errorf("cannot remove the unused directory %s: %w", filepath.Join(dir, name), err)
 		}
 		return nil
 	}
@@ -193,7 +193,7 @@ func CheckNoZooKeeperData(dataDir, dataLogDir string) error {
 }
 
 func errZooKeeperData(name string) error {
-	return diskerr.New(fmt.Sprintf("%s is data of an Apache ZooKeeper, and is not served as an empty tree: start a server on it first, which takes it over", name), diskerr.ErrUnimportedZooKeeperData)
+	return diskerr.New(fmt.Sprintf("%s is data of an Apache ZooKeeper that has not been imported yet: start a server on it first, which imports it", name), diskerr.ErrUnimportedZooKeeperData)
 }
 
 // zookeeperFile returns the path of one of ZooKeeper's logs or snapshots in

@@ -124,7 +124,7 @@ func (h dataDirs) removeUnused(p generation) error {
 		return err
 	}
 	if now != p {
-		return diskerr.InUse(h.data, fmt.Errorf("file %s was changed meanwhile", h.current()))
+		return diskerr.InUse(h.data, fmt.Errorf("another process changed file %s while the data directory was being opened", h.current()))
 	}
 	if err := h.moveAside(p); err != nil {
 		return err

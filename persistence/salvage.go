@@ -57,7 +57,7 @@ func (s *SalvagePlan) Apply(member bool, now time.Time) (dir string, err error) 
 	}
 	defer unlock()
 	if h.likelyGeneration() != s.generation {
-		return "", diskerr.InUse(h.data, errors.New("the data were replaced meanwhile"))
+		return "", diskerr.InUse(h.data, errors.New("another process replaced the data during the repair"))
 	}
 	dir, err = h.replace(damagedPrefix, now, func(d Directories) error {
 		if s.CheckpointZxid != 0 {

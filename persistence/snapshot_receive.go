@@ -52,7 +52,7 @@ func (h dataDirs) free() (p generation, err error) {
 	}
 	err = h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if !found[used] {
-			return fmt.Errorf("receive a snapshot: %s, which it would replace, is missing", filepath.Join(dir, used.name(kind)))
+			return fmt.Errorf("cannot receive a snapshot: the directory %s, which the snapshot would replace, is missing", filepath.Join(dir, used.name(kind)))
 		}
 		for q := range found {
 			p = max(p, q+1)
@@ -103,7 +103,7 @@ func (in *IncomingSnapshot) SetHistory(h peermsg.EpochHistory) { in.history = h 
 // which log is active.
 func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string, intact bool) error {
 	if !in.complete {
-		return errors.New("switch to a received snapshot: its last chunk is missing")
+		return errors.New("cannot switch to a received snapshot: its last chunk is missing")
 	}
 	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current, ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history}
 	if intact {

@@ -85,7 +85,7 @@ func (e *Export) EstimatedBytes() int64 { return e.bytes }
 // if a single entry does. The caller may keep it.
 func (e *Export) NextChunk(maxBytes int) (chunk []byte, done bool, err error) {
 	if e.done {
-		return nil, true, errors.New("read an exported snapshot after its last chunk")
+		return nil, true, errors.New("cannot read further: the snapshot export has already returned its last chunk")
 	}
 	if err := e.db.BeginOp(); err != nil {
 		return nil, false, err

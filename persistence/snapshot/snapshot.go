@@ -185,7 +185,7 @@ func (s *Snapshot) each(fn func(key, value []byte) error) error {
 // must be reopened.
 func (s *Snapshot) Commit(c *Checkpoint) error {
 	if c.Zxid < s.zxid {
-		return fmt.Errorf("checkpoint at %s: the snapshot is already at %s", c.Zxid, s.zxid)
+		return fmt.Errorf("cannot commit a checkpoint at zxid %s: the snapshot is already at the later zxid %s", c.Zxid, s.zxid)
 	}
 	began := time.Now()
 	if err := s.store(s.entries(c)); err != nil {

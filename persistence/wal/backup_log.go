@@ -59,7 +59,7 @@ func ReadBackupRecord(r io.Reader, last wire.Zxid) (schema.Entry, error) {
 	var head [backupRecordHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			err = fmt.Errorf("%w after %v: the rest of a record is missing", diskerr.ErrDamaged, last)
+			err = fmt.Errorf("%w after %v: the backup's log is truncated, and the rest of a record is missing", diskerr.ErrDamaged, last)
 		}
 		return schema.Entry{}, err
 	}

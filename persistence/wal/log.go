@@ -226,7 +226,7 @@ func (l *Log) Append(entries []schema.Entry, committed wire.Zxid) error {
 	l.reset()
 	for _, entry := range entries {
 		if entry.Zxid <= e.last.zxid {
-			return fmt.Errorf("append %s to the log: the last record is %s", entry.Zxid, e.last.zxid)
+			return fmt.Errorf("cannot append zxid %s to the log: it is not greater than the last zxid, %s", entry.Zxid, e.last.zxid)
 		}
 		if e.last.zxid.Epoch() != entry.Zxid.Epoch() {
 			newest.endEpoch(e.last.zxid)

@@ -29,7 +29,7 @@ func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
 	case z >= e.last.zxid:
 		return nil, nil
 	case z < e.committed:
-		return nil, fmt.Errorf("truncate the log after %s: %s is committed", z, e.committed)
+		return nil, fmt.Errorf("cannot truncate the log after zxid %s: records up to %s are committed", z, e.committed)
 	}
 	if err := l.lowerWatermark(); err != nil {
 		return nil, err

@@ -32,7 +32,7 @@ func newStream(r io.Reader) *stream {
 }
 
 // errShort reports an unexpected end of file.
-var errShort = errors.New("it ends there")
+var errShort = errors.New("unexpected end of data")
 
 // offset returns the number of bytes that were read.
 func (s *stream) offset() int64 { return s.base + int64(s.next) }
@@ -101,7 +101,7 @@ func (s *stream) rest(most int) int {
 		s.fill(s.end - s.next + 1)
 	}
 	if s.end-s.next > most {
-		s.err = errors.New("more bytes follow the znodes than any known version writes")
+		s.err = errors.New("the snapshot has more trailing bytes after its znodes than any known ZooKeeper version writes")
 	}
 	return s.end - s.next
 }
@@ -127,7 +127,7 @@ func (s *stream) buffer() []byte {
 		return nil
 	}
 	if n < 0 {
-		s.err = errors.New("the file has a value of negative length")
+		s.err = errors.New("the file is corrupt: a value has a negative length")
 		return nil
 	}
 	return s.take(int(n))
@@ -137,7 +137,7 @@ func (s *stream) buffer() []byte {
 func (s *stream) count() int {
 	n := s.int32()
 	if n < -1 && s.err == nil {
-		s.err = errors.New("the file has a list of negative length")
+		s.err = errors.New("the file is corrupt: a list has a negative length")
 	}
 	return max(0, int(n))
 }

@@ -53,10 +53,10 @@ func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes i
 	c := &FuzzySnapshot{replay: newReplay(t), Zxid: at}
 	nodes, _ := c.replay.content(r.s, progress)
 	if end := r.s.buffer(); r.s.err == nil && string(end) != stateEnd {
-		r.s.err = errors.New("the end of the state is malformed")
+		r.s.err = errors.New("the snapshot from the ZooKeeper leader has a malformed end marker")
 	}
 	if r.s.err == nil && nodes == 0 {
-		r.s.err = errors.New("the state has no root")
+		r.s.err = errors.New("the snapshot from the ZooKeeper leader has no root znode")
 	}
 	c.Nodes = nodes
 	return c, r.s.err
@@ -86,7 +86,7 @@ func (c *FuzzySnapshot) ApplyTxn(txn []byte) error {
 // Verify returns an error if the tree differs from the leader's. Call it once the copy is consistent.
 func (c *FuzzySnapshot) Verify() error {
 	if c.differs != 0 {
-		return fmt.Errorf("after %v the tree differs from the leader's", c.differs)
+		return fmt.Errorf("digest mismatch: after zxid %v this server's tree differs from the leader's", c.differs)
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func (u *snappyReader) next() error {
 	}
 	n := binary.BigEndian.Uint32(b[:])
 	if n > maxBlock {
-		return fmt.Errorf("the file has a block of %d bytes", n)
+		return fmt.Errorf("the snappy-compressed file has a block of %d bytes, which exceeds the size limit", n)
 	}
 	if int(n) > cap(u.packed) {
 		u.packed = make([]byte, n)

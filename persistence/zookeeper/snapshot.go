@@ -47,7 +47,7 @@ func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (sna
 	found.nodes, found.sessions = r.content(s, progress)
 	s.seal()
 	if s.err == nil && found.nodes == 0 {
-		s.err = errors.New("the snapshot has no root")
+		s.err = errors.New("the snapshot has no root znode")
 	}
 	s.extras(&found)
 	return found, s.offset(), s.err
@@ -111,7 +111,7 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 	z.Kind, z.OwnerOrTTL = kindOf(owner)
 	path = rooted(path)
 	if path != "/" && (path[0] != '/' || strings.HasSuffix(path, "/") || strings.Contains(path, "//")) {
-		s.err = fmt.Errorf("a znode has the path %.100q", path)
+		s.err = fmt.Errorf("a znode in the snapshot has the invalid path %.100q", path)
 		return
 	}
 	if early(owner) {

@@ -53,7 +53,7 @@ func decodeTxn(b []byte) (*Txn, error) {
 	t := &Txn{Session: wire.SessionID(d.Int64()), Cxid: wire.Xid(d.Int32()), Zxid: wire.Zxid(d.Int64()), Time: d.Int64(),
 		Type: wire.OpCode(d.Int32())}
 	if d.Err() != nil {
-		return nil, fmt.Errorf("a transaction has only %d bytes", len(b))
+		return nil, fmt.Errorf("a transaction is truncated: it has only %d bytes", len(b))
 	}
 	if err := t.body(d); err != nil {
 		return nil, fmt.Errorf("transaction %v: %w", t.Zxid, err)
@@ -154,7 +154,7 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 		d.Int32()
 		return op, false, nil
 	default:
-		return op, false, fmt.Errorf("its type %d is not known: it was written by a version later than 3.10", kind)
+		return op, false, fmt.Errorf("the transaction type %d is not known: it was written by a ZooKeeper version later than 3.10", kind)
 	}
 	return op, true, nil
 }

@@ -44,8 +44,8 @@ func (t *operatorError) Unwrap() []error {
 
 // InUse returns an ErrInUse for dir.
 func InUse(dir string, cause error) error {
-	return &operatorError{fmt.Sprintf("data directory %s is in use by another process: stop that one, "+
-		"or give this server a directory of its own", dir), []error{ErrInUse}, cause}
+	return &operatorError{fmt.Sprintf("data directory %s is in use by another process: "+
+		"stop that process, or give this server a directory of its own", dir), []error{ErrInUse}, cause}
 }
 
 // DamageError is an ErrDamaged that names the damaged directory.

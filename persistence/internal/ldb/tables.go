@@ -48,7 +48,7 @@ func parseTables(list string) (levels [][]tableFile, err error) {
 		}
 		var t tableFile
 		if _, err := fmt.Sscanf(line, "%d:%d[", &t.num, &t.size); err != nil || len(levels) == 0 {
-			return nil, fmt.Errorf("LevelDB's list of tables has the line %q", line)
+			return nil, fmt.Errorf("cannot parse LevelDB's list of tables: unexpected line %q", line)
 		}
 		last := len(levels) - 1
 		levels[last] = append(levels[last], t)
