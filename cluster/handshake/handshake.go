@@ -63,14 +63,14 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 		if theirs == node.ImportedClusterID {
 			imported, other = other, imported
 		}
-		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, and %s belongs to an ensemble that was started without them and has data of its own; "+
-			"to have %[1]s join that ensemble, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again; to keep the imported data, stop all servers, "+
-			"move the directory troupe away on those that were started without them, and start all", imported, other)
+		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, but %s belongs to an ensemble that was started without the imported data and has data of its own. "+
+			"To have %[1]s join that ensemble, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again. "+
+			"To keep the imported data instead, stop all servers, move the directory troupe away on each server that lacks the imported data, and start all servers", imported, other)
 	}
-	err := fmt.Errorf("server %d belongs to another ensemble: its id is %s, this one's %s", peer.Server, theirs, own)
+	err := fmt.Errorf("server %d belongs to another ensemble: its cluster id is %s, and this server's is %s", peer.Server, theirs, own)
 	if strings.HasPrefix(own, node.ImportedClusterID) && strings.HasPrefix(theirs, node.ImportedClusterID) {
-		err = fmt.Errorf("%w. Both began with data from a backup or an import: if a restore has left out one of them, stop that server, restore the same backup there, and start it again; "+
-			"to keep the data of the one that was left out, stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
+		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. If a restore has left out one server, stop that server, restore the same backup there, and start it again. "+
+			"To keep that server's data instead, stop all other servers, move the directory troupe in their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
 	}
 	return err
 }
@@ -92,8 +92,8 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 	if err != nil || quorum.QuorumsIntersect(mine, theirs) {
 		return err
 	}
-	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s; "+
-		"put the same group.N and weight.N lines into the files of all servers, and restart those that run with others",
+	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s. "+
+		"Put the same group.N and weight.N lines into zoo.cfg on all servers, and restart each server whose lines you changed",
 		own.Server, peer.Server, DescribeGroups(mine), DescribeGroups(theirs))
 }
 
@@ -101,7 +101,7 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
 	if h.QuorumGroups != peermsg.QuorumGroupsUnknown {
 		if c, err = quorum.ParseConfig(h.QuorumGroups); err != nil {
-			return c, fmt.Errorf("server %d sends groups that cannot be read: %w", h.Server, err)
+			return c, fmt.Errorf("cannot parse the quorum groups and weights that server %d sent: %w", h.Server, err)
 		}
 	}
 	for _, m := range h.Members {

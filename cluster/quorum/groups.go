@@ -50,7 +50,7 @@ func (g *Groups) Set(key, value string) error {
 	for member := range strings.SplitSeq(strings.TrimRight(value, ":"), ":") {
 		id, err := strconv.ParseInt(member, 10, 64)
 		if err != nil {
-			return wire.MarshallingError.Because("want the numbers of servers with colons between them, as in 1:2:3")
+			return wire.MarshallingError.Because("want server ids separated by colons, as in 1:2:3")
 		}
 		if _, twice := g.GroupOf[wire.ServerID(id)]; twice {
 			return fmt.Errorf("server %d is in several groups", id)
@@ -88,7 +88,7 @@ func (g Groups) CheckQuorumPossible(voters []wire.ServerID) error {
 		all[id] = true
 	}
 	if g.IsHierarchical() && !g.quorum(voters).IsQuorum(all) {
-		return errors.New("the voters together are no quorum: too few groups have a voter with a weight above 0")
+		return errors.New("even all voters together are no quorum: too few groups have a voter with a weight above 0")
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 		"weight.1=1":                          "server 1 is in no group",
 		"group.1=1:2\ngroup.2=2":              "in several groups",
 		"group.1=1:2\nweight.1=-1":            "want a weight",
-		"group.1=1:x":                         "want the numbers",
+		"group.1=1:x":                         "want server ids",
 		"group=1:2":                           "after the dot",
 		"group.1=1:2\nweight.1=0\nweight.2=0": "no quorum",
 		"group.1=1:2:3\nweight.3=9":           "no quorum",

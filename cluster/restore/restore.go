@@ -57,8 +57,8 @@ func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
 // conflict returns the error for a restored server that meets a server with live data. Neither of the remedies that it
 // names discards the live data.
 func conflict(restored, live peermsg.Hello, liveHas string) error {
-	return fmt.Errorf("server %d %s; %s. Nothing is replaced. To keep the data of server %d, undo the restore on server %[1]d; "+
-		"to go back to the backup, stop every server that was left out, and restore the same backup there. See 'troupe help recovery'",
+	return fmt.Errorf("server %d %s; %s. Nothing is replaced. To keep the data of server %d, undo the restore on server %[1]d. "+
+		"To go back to the backup instead, stop every server that was not restored, and restore the same backup there. See 'troupe help recovery'",
 		restored.Server, restoredFrom(restored), liveHas, live.Server)
 }
 
