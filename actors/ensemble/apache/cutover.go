@@ -50,7 +50,7 @@ func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 	case f.leaderConn == nil || !f.serving:
 		why = "the leader of the old ensemble cannot be reached"
 	case differs != 0:
-		why = fmt.Sprintf("after %v this server's tree differs from the old ensemble's", differs)
+		why = fmt.Sprintf("after zxid %v this server's tree differs from the old ensemble's", differs)
 	case m.Reconfigure && f.o.OldEnsemble.config.ReconfigMembers(oldServerID) == "":
 		why = "a reconfiguration needs a server.N line for this server in its zoo.cfg"
 	}
@@ -77,7 +77,7 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 	switch {
 	case f.ended == nil: // the takeover was abandoned meanwhile: leader lost, or command interrupted
 	case behind > maxLag:
-		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on either", behind.Round(time.Millisecond)))
+		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on this server or on the old ensemble", behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
 		f.since = time.Now()
 		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerBecomeVoter})
@@ -128,7 +128,7 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 // ZooKeeper leader as a voter in time.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 	if f.rejoining && f.leaderConn == nil && !f.cutoverDone && m.since.Equal(f.since) {
-		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("the leader of the old ensemble did not accept this server as a follower again; clients wait for the next leader")
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("takeover: this server reconnected to the old ZooKeeper leader to become a voter, but was not accepted in time; its clients wait for the next leader")
 		f.suspend(c)
 	}
 }
@@ -137,7 +137,7 @@ func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 // as a voter.
 func (f *Follower) onRejoined(c actor.Context) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
-		Msg("this server acknowledges the old ensemble's writes now, so that a reconfiguration can make it a voter")
+		Msg("takeover: this server acknowledges the old ensemble's writes now, so that a reconfiguration can make this server a voter")
 	held := f.buffered
 	f.rejoining, f.buffered = false, nil
 	for _, m := range held {
@@ -163,7 +163,7 @@ func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(askAgain, func() { root.Send(self, &retryReconfig{}) })
 	case x.Err == wire.NewConfigNoQuorum:
-		f.refuse("too few servers of this ensemble follow the old one")
+		f.refuse("too few servers of the new ensemble follow the old ensemble to form a quorum")
 	case x.Err == wire.ReconfigDisabled:
 		f.refuse("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
 	case x.Err == wire.BadArguments:

@@ -161,7 +161,7 @@ func readVote(conn net.Conn) (state int32, v apache.ElectionVote, list string, e
 	}
 	size := binary.BigEndian.Uint32(head)
 	if size < voteSize-4 || size > maxVoteSize {
-		return 0, v, "", fmt.Errorf("a vote of %d bytes", size)
+		return 0, v, "", fmt.Errorf("an election vote from the old ZooKeeper ensemble has an invalid size of %d bytes", size)
 	}
 	b := make([]byte, size)
 	if _, err := io.ReadFull(conn, b); err != nil {

@@ -269,7 +269,7 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 
 func (f *Follower) onOver(c actor.Context, x apache.RoleEnded) {
 	if x.NeedSnapshot {
-		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).Msg("a new snapshot of the old ensemble is needed")
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).Msg("this server must resynchronize with the old ZooKeeper ensemble, and fetches a new snapshot")
 		f.rebuild(c)
 		return
 	}
@@ -349,7 +349,7 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 // requests for the new ensemble's leader.
 func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.UnansweredRequests)).
-		Msg("the old ensemble has handed over, and its later writes are ignored; stop its servers")
+		Msg("the old ZooKeeper ensemble has handed over to this ensemble, which ignores its later writes; stop the old servers")
 	f.cutoverDone, f.cutoverZxid = true, x.Zxid
 	f.disconnect()
 	for _, request := range x.UnansweredRequests {

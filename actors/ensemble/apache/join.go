@@ -162,7 +162,7 @@ func ticks(c *config.Config, n, usual int) time.Duration {
 func (e *OldEnsemble) tryJoin(ctx context.Context, address string, o apache.Options) (*LeaderHandshake, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, errors.New("the server is not the leader, or is not running")
+		return nil, errors.New("the contacted ZooKeeper server is not the leader, or is not running")
 	}
 	if err != nil {
 		return nil, err
@@ -269,7 +269,7 @@ func (j *LeaderHandshake) applyPending(state *zookeeper.FuzzySnapshot) error {
 			continue
 		case peermsg.PacketCommit:
 			if len(proposed) == 0 {
-				return fmt.Errorf("%v was committed without having been proposed", p.Zxid)
+				return fmt.Errorf("the old ZooKeeper leader sent a commit for zxid %v without a preceding proposal", p.Zxid)
 			}
 			txn, proposed = proposed[0], proposed[1:]
 		case peermsg.PacketInform:

@@ -110,7 +110,7 @@ func finish(dataDir string, a answer) error {
 }
 
 // errNotRequested reports that no takeover was requested.
-var errNotRequested = errors.New("this server was not asked to take over")
+var errNotRequested = errors.New("no takeover has been requested on this server")
 
 // TakeoverResult returns the result of the last takeover that was requested of a server, like RequestTakeover.
 func TakeoverResult(dataDir string) (wire.Zxid, error) {

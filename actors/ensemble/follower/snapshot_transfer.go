@@ -107,11 +107,11 @@ func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
 func (f *Follower) quarantine(in IncomingSnapshot, insist bool) error {
 	switch dir, err := in.KeepReplacedData(); {
 	case err == nil:
-		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's own data, which the ensemble may lack, are moved to this directory; remove it when you no longer need it")
+		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's data, which may have writes that the ensemble lacks, are moved to the logged directory before the leader's snapshot replaces them; remove the directory when you no longer need it")
 	case insist:
 		return err
 	default:
-		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).Msg("this server's own data are replaced, and no copy is kept")
+		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).Msg("cannot keep a copy of this server's data; the leader's snapshot replaces the data anyway")
 	}
 	return nil
 }
@@ -129,7 +129,7 @@ func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	select {
 	case r.chunks <- m:
 	default:
-		f.fail(c, errors.New("the leader has sent more chunks than its window allows"))
+		f.fail(c, errors.New("the leader has sent more unacknowledged snapshot chunks than flow control allows"))
 	}
 }
 

@@ -28,7 +28,7 @@ func (l *Leader) watchUpgrade() {
 		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionPinned()
 		if held && !u.held {
 			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
-				Msg("the cluster version is held by upgrade.autoFinalize=false: a rollback is possible until 'troupe ensemble finalize'")
+				Msg("the upgrade is not finalized, and the cluster version is held, because upgrade.autoFinalize=false: you can roll back to the previous release until you run 'troupe ensemble finalize'")
 		}
 		*u = upgrade{held: held}
 		return
@@ -42,5 +42,5 @@ func (l *Leader) watchUpgrade() {
 	u.logged = true
 	l.o.Logger.Info().Str("code", "upgrade_waiting").Ints64("earlier_version", role.ServerIDsForLog(earlier)).Ints64("absent", role.ServerIDsForLog(absent)).
 		Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
-		Msg("the cluster version is raised once every member runs this release and is serving")
+		Msg("the upgrade cannot be finalized yet: the cluster version is raised once every member runs this release and is serving")
 }

@@ -159,7 +159,7 @@ func (s *outStream) RecvMsg(m any) error {
 	err := s.failed
 	if err == nil {
 		if err = s.ClientStream.RecvMsg(m); err == nil {
-			err = errors.New("the peer sent data on a receive-only connection")
+			err = errors.New("protocol violation: the peer sent data on a connection on which it should only receive")
 		}
 	}
 	s.cancel()

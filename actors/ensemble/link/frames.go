@@ -124,7 +124,7 @@ type reassembly struct {
 
 func (p *reassembly) add(part []byte, limit uint64) error {
 	if p.size += uint64(len(part)); p.size > limit {
-		return fmt.Errorf("a message of more than %d bytes", limit)
+		return fmt.Errorf("a message from the peer exceeds the size limit of %d bytes", limit)
 	}
 	if len(part) == 0 {
 		return errBadFrame

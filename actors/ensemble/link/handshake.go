@@ -124,7 +124,7 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 		here, theirs peermsg.VersionRange
 	}{{"links", mine.LinkVersions, h.LinkVersions}, {"records", mine.RecordVersions, h.RecordVersions}, {"evaluation", mine.ClusterVersions, h.ClusterVersions}} {
 		if _, ok := v.here.HighestCommon(v.theirs); !ok {
-			return fmt.Errorf("server %d and server %d have no version of %s in common: %s and %s",
+			return fmt.Errorf("server %d and server %d run incompatible releases, with no version of %s in common: they support %s and %s",
 				mine.Server, h.Server, v.what, v.here, v.theirs)
 		}
 	}

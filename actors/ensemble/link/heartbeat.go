@@ -44,11 +44,11 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	now, limit := l.clock.now, l.o.PeerTimeout
 	switch {
 	case l.up && now-l.heard > limit:
-		l.fail(c, fmt.Errorf("nothing received for %v", limit))
+		l.fail(c, fmt.Errorf("the peer timed out: nothing received for %v", limit))
 	case l.up:
 		l.heartbeat(false)
 	case l.connected && !l.leaving && now-l.since > max(2*limit, time.Second):
-		why := errors.New("the peer does not connect back, or is not ready")
+		why := errors.New("the peer does not connect back to this server, or is not ready")
 		if l.refusals.isNew(why.Error()) {
 			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a peer is reachable, but the handshake does not complete")
 		}

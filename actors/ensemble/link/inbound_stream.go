@@ -149,7 +149,7 @@ var frameTypes = []string{"google.protobuf.BytesValue"}
 // check returns an error unless b is a batch of frames that are addressed to this server's receiver actor.
 func (in *inbound) check(b *remote.MessageBatch) error {
 	if b == nil {
-		return errors.New("want a message batch or a single connect request")
+		return errors.New("the peer sent an unexpected message: want a message batch or a single connect request")
 	}
 	if len(b.GetSenders()) > 0 {
 		return errors.New("a sender")
@@ -158,18 +158,18 @@ func (in *inbound) check(b *remote.MessageBatch) error {
 		switch {
 		case e == nil || e.SerializerId != 0 || e.TypeId < 0 || int(e.TypeId) >= len(b.TypeNames) ||
 			b.TypeNames[e.TypeId] != frameTypes[0]:
-			return errors.New("not a frame")
+			return errors.New("the peer's message is not a frame of the quorum protocol")
 		case e.Sender != 0 || e.SenderRequestId != 0 || e.TargetRequestId != 0 || e.MessageHeader != nil:
-			return errors.New("unexpected sender, request id or header")
+			return errors.New("the peer's message has an unexpected sender, request id or header")
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != receiverID:
 			return errors.New("another target")
 		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
 			return fmt.Errorf("wrong server at this address: this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
 				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
-			return errors.New("too long for a hello")
+			return errors.New("the peer's first message exceeds the size limit for a handshake")
 		case !isBytesValue(e.MessageData):
-			return errors.New("not a bytes value")
+			return errors.New("the peer's message is not a bytes value (protobuf BytesValue)")
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
 	case f == nil || h.Address == "":
 		return unknown
 	case len(n.peers.all()) >= maxServers:
-		return fmt.Errorf("%w, which knows %d already", unknown, maxServers)
+		return fmt.Errorf("%w, which already knows the maximum of %d servers", unknown, maxServers)
 	}
 	known := *h
 	if from, err := netip.ParseAddrPort(in.conn.RemoteAddr().String()); err == nil && !n.o.Security.authenticates() {
@@ -294,7 +294,7 @@ func (in *inbound) malformed(err error) {
 
 // failed closes the stream because its input has caused a panic.
 func (in *inbound) failed(err error) {
-	in.n.logRefusal(in.conn, "Proto.Actor's remote failed to process a message", err)
+	in.n.logRefusal(in.conn, "a peer's message caused a panic in the transport library (Proto.Actor remote); the stream is closed", err)
 	in.refused = status.Error(codes.InvalidArgument, "refused")
 }
 

@@ -102,7 +102,7 @@ func (h *hosts) resolveAll() map[netip.Addr][]wire.ServerID {
 			for _, host := range p.hosts() {
 				more, err := h.n.Resolver().LookupHost(ctx, host)
 				if err != nil { // not logged here, because the next dial logs the failure as a warning
-					h.n.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("name does not resolve")
+					h.n.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("a peer's host name does not resolve")
 				}
 				ips = append(ips, more...)
 			}

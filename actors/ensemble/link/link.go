@@ -117,7 +117,7 @@ func (l *Link) Receive(c actor.Context) {
 	case *redial:
 		l.onRedial(m)
 	case *Disconnect:
-		l.fail(c, fmt.Errorf("cut here: %s", m.Reason))
+		l.fail(c, fmt.Errorf("this server closed the connection: %s", m.Reason))
 	case *Goodbye:
 		l.onGoodbye(c)
 	}

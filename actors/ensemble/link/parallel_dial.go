@@ -16,7 +16,7 @@ const redialInterval = 50 * time.Millisecond
 
 // errRTTTooHigh aborts a dial whose round trip exceeds PeerTimeout. Such a connection may stay slow even after the
 // network has recovered, so another dial has to replace it.
-var errRTTTooHigh = errors.New("too far away")
+var errRTTTooHigh = errors.New("the round-trip time to the peer exceeds the peer timeout")
 
 // attempt makes one connection attempt, trying each of the server's addresses and IPs until one answers. turn selects
 // the address to try first. Concurrent attempts pass different values, so that an unresponsive address does not delay

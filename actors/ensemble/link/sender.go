@@ -46,7 +46,7 @@ func (p *peerConn) sendMessages(all [][]byte) {
 		size := len(all[0])
 		switch {
 		case uint64(size) > p.out.maxMessage:
-			p.breakLocked(fmt.Errorf("a message of %d bytes, but server %d accepts at most %d", size, p.peer, p.out.maxMessage))
+			p.breakLocked(fmt.Errorf("cannot send a message of %d bytes: server %d accepts at most %d", size, p.peer, p.out.maxMessage))
 		case size > fragmentSize-maxUvarint:
 			p.sendFragments(all[0])
 			all = all[1:]
@@ -169,9 +169,9 @@ func (in *inbound) onFrame(b []byte) {
 	switch {
 	case err != nil:
 	case link != in.link:
-		err = errors.New("a frame of a different connection")
+		err = errors.New("the peer sent a frame of a different connection")
 	case seq != in.received.Load()+1:
-		err = fmt.Errorf("frame %d came after %d", seq, in.received.Load())
+		err = fmt.Errorf("the peer's frames are out of order: frame %d came after %d", seq, in.received.Load())
 	default:
 		in.received.Store(seq)
 		err = in.onPayload(kind, payload)
@@ -200,5 +200,5 @@ func (in *inbound) onPayload(kind byte, payload []byte) error {
 	case kindGoodbye:
 		return ErrGoodbye
 	}
-	return fmt.Errorf("frame of kind %d", kind)
+	return fmt.Errorf("the peer sent an unexpected frame of kind %d", kind)
 }

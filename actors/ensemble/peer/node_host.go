@@ -138,7 +138,7 @@ func (h host) ReportFenced(f node.ReportFenced) {
 func (h host) ReportSplitBrain(f node.ReportSplitBrain) {
 	if f.Peer == nil {
 		h.o.Ensemble.SetPeerWarning(metrics.SplitBrainWarningKey, health.Reason{})
-		h.o.Logger.Info().Str("code", "split_brain_ended").Msg("the other ensemble of the split brain no longer answers")
+		h.o.Logger.Info().Str("code", "split_brain_ended").Msg("the split brain warning is cleared: the other ensemble no longer answers")
 		return
 	}
 	what := reason.SplitBrain.New(describe(*f.Peer))

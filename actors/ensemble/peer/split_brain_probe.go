@@ -57,7 +57,7 @@ func (p *Peer) withLineage(o *link.Options) {
 		case verdict == node.StandaloneDataMismatch:
 			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
 		case verdict.ForbidsConnection():
-			return errors.New("split brain: the two servers have different histories; see 'troupe status' on both")
+			return errors.New("split brain: this server and its peer have different histories; run 'troupe status' on both servers")
 		}
 		return nil
 	}

@@ -162,8 +162,8 @@ var table = [kinds]entry{
 			"move the directory troupe in its dataDir and dataLogDir to a safe place and restart it"},
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
-		"the empty ones may have lost acknowledged writes: start the other voters or, if their data are permanently lost, " +
-			"set trustEmptyServers=true on the empty servers for one start"},
+		"the empty voters may have lost acknowledged writes: start the other voters. " +
+			"If their data are permanently lost, set trustEmptyServers=true on the empty servers for one start"},
 	FormerQuorumLost: {"membership_mismatch", "the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
 		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time; " +
 			"if their data are permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
@@ -172,8 +172,8 @@ var table = [kinds]entry{
 		"compare the membership configuration of both servers, and check the network between them"},
 	Syncing: {"syncing", "the leader has not brought this server up to date yet", ""},
 	LogDiverged: {"log_diverged", "this server has committed writes up to %v, which the ensemble lacks",
-		"the ensemble's data replace them, and they are saved in its dataDir as troupe.before-...; to revert to them, " +
-			"see Diverged logs in 'troupe help recovery'"},
+		"the ensemble's data replace these writes, and this server's old data are saved in its dataDir as troupe.before-...; " +
+			"to revert to the old data, see Diverged logs in 'troupe help recovery'"},
 	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and a quorum needs both",
 		"start the other voters, or see Diverged logs in 'troupe help recovery'"},
 	DigestMismatch: {"digest_mismatch", "digest mismatch: %v; nothing is deleted",

@@ -115,7 +115,7 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 			return err
 		}
 	}
-	r.Log.Info().Str("code", "disk_repaired_by_operator").Msg("the damaged data were replaced by 'troupe repair'")
+	r.Log.Info().Str("code", "disk_repaired_by_operator").Msg("'troupe repair' has replaced this server's damaged data")
 	return persistence.AwaitRepair(cfg.DataDir)
 }
 

@@ -63,6 +63,6 @@ func (e *ensemble) storeUnreachable() {
 	}
 	slices.Sort(ids)
 	if err := metadata.SetUnreachableAtBootstrap(e.r.o.Config.DataDir, e.r.o.Persistence.Files, ids); err != nil {
-		e.r.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("the voters that were unreachable at bootstrap could not be stored; the warning about them is lost at a restart")
+		e.r.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot store which voters were unreachable at bootstrap; after a restart, this server no longer warns about those voters")
 	}
 }

@@ -26,7 +26,7 @@ func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []Memb
 		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, because reconfig has changed the membership: use 'troupe ensemble add', remove or replace", serverlist.FormatLines(idle)})
 	}
 	if missing := inForce.ServersNotIn(file); len(missing) > 0 {
-		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because a start with an empty disk needs them", serverlist.FormatLines(missing)})
+		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because this server needs them if it ever starts with an empty disk", serverlist.FormatLines(missing)})
 	}
 	return all
 }

@@ -61,7 +61,7 @@ func updateDynamicFile(cfg *config.Config, list serverlist.Membership, text []by
 		return nil
 	}
 	if err := config.CheckWithMembership(strings.TrimSuffix(cfg.VersionedList, ".dynamic"), list); err != nil {
-		return fmt.Errorf("this server could not start with the new membership: %w", err)
+		return fmt.Errorf("this server's configuration would be invalid with the new membership, so a restart would fail: %w", err)
 	}
 	if err := replaceFile(path, text, info.Mode().Perm()); err == nil {
 		return nil

@@ -245,7 +245,7 @@ func (e *ensemble) id() string {
 func (e *ensemble) nonMemberCheck(root *actor.RootContext, to *actor.PID) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
 		if !e.r.o.Config.Reconfig {
-			return errors.New("servers cannot be added while the ensemble runs: set reconfigEnabled=true, or add it to the files of all servers")
+			return errors.New("servers cannot be added while the ensemble runs: set reconfigEnabled=true, or add the new server to zoo.cfg on all servers")
 		}
 		if err := handshake.CheckClusterID(e.id(), h); err != nil {
 			return err

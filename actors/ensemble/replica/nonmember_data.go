@@ -12,8 +12,8 @@ import (
 )
 
 var errNoMembership = errors.New("the data belong to an ensemble of several servers, but this server has not stored its membership. " +
-	"To convert that ensemble to ensemble.servers, first let this version serve once with the previous configuration: see 'troupe help membership'. " +
-	"To join as a new server, empty the dataDir and dataLogDir")
+	"To convert that ensemble to ensemble.servers, first run this release with the previous zoo.cfg until it serves clients: " +
+	"see 'troupe help membership'. To join as a new server, empty the dataDir and dataLogDir")
 
 // describeData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
 // is true if the server has left an ensemble and still has that ensemble's data.

@@ -26,5 +26,5 @@ func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Pr
 	defer cancel()
 	answer, err := e.r.o.Network.ExchangeNodeInfo(ctx, leader.Address, e.nodeInfo())
 	e.r.o.Log.Info().Str("code", "address_change_requested").Int64("leader", int64(leader.Info.ID)).Str("why", answer.PendingReason).Err(err).
-		Msg("the leader runs an earlier release: asked it to list this server at its new address")
+		Msg("this server's address has changed, and the leader runs an earlier release: asked the leader to update the address in the membership")
 }

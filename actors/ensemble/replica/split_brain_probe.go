@@ -76,7 +76,7 @@ func (e *ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.SplitBrainInfo) 
 func (e *ensemble) Discover(ctx context.Context) []string {
 	addresses, err := e.r.seeds(ctx)
 	if err != nil {
-		e.r.o.Log.Debug().Err(err).Msg("discovery failed; the last known addresses are probed")
+		e.r.o.Log.Debug().Err(err).Msg("peer discovery failed; the split brain check probes the last known addresses instead")
 	}
 	return addresses
 }

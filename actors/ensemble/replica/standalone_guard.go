@@ -58,7 +58,7 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 type ensembleDataError struct{ error }
 
 func errEnsembleData(whose, missing string) error {
-	return ensembleDataError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to it. "+
+	return ensembleDataError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
 		"To run standalone with these data, write them to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
 }
 

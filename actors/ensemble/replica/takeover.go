@@ -47,7 +47,7 @@ func (r *recovered) check(tree *znode.Tree) error {
 	zxid, digest := r.state.ZxidAndDigest()
 	err := r.log.CheckSnapshotZxid(zxid)
 	if err == nil && (zxid != tree.AppliedZxid() || digest != tree.Digest()) {
-		err = fmt.Errorf("%w: the state is at %v with digest %x, but the takeover was at %v with digest %x", errDamaged,
+		err = fmt.Errorf("%w: the stored snapshot is at zxid %v with digest %x, but the imported tree is at zxid %v with digest %x", errDamaged,
 			zxid, digest, tree.AppliedZxid(), tree.Digest())
 	}
 	return err

@@ -80,7 +80,7 @@ type migrationStart struct{ *Replica }
 func (f *migrationStart) recover() (*recovered, error) {
 	cfg := f.o.Config
 	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
-		return nil, errors.Join(err, fmt.Errorf("follow is set, and %s has an Apache ZooKeeper's data: give this server a dataDir of its own", cfg.DataDir))
+		return nil, errors.Join(err, fmt.Errorf("follow is set in zoo.cfg, but %s has an Apache ZooKeeper's data: give this server a dataDir of its own", cfg.DataDir))
 	}
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	if err != nil || !info.HasData {
@@ -101,8 +101,8 @@ func (f *migrationStart) recover() (*recovered, error) {
 	case id == "" && end(m.log) == 0:
 		return nil, m.close() // an earlier run ended before it had copied any data
 	case id != "" && !strings.HasPrefix(id, importedID+"-"):
-		return nil, errors.Join(m.close(), fmt.Errorf("follow is set, and %s has data that this server did not get from the old ensemble: "+
-			"move them away, or remove follow", cfg.StateDir()))
+		return nil, errors.Join(m.close(), fmt.Errorf("follow is set in zoo.cfg, but %s has data that this server did not get from the old ensemble: "+
+			"move the data away, or remove follow from zoo.cfg", cfg.StateDir()))
 	}
 	cut := wire.Zxid(0)
 	// The new ensemble has not logged a record yet, so the log ends at the cutover.
@@ -199,8 +199,8 @@ func (f *migrationStart) load(ctx context.Context, j *apache.LeaderHandshake) (*
 	}
 	t, err := j.LoadSnapshot(ctx, f.o.Log)
 	if err == nil && hasCutoverMarker(t) {
-		err = errors.New("the old ensemble has handed over already, within the last minute; to join those that have taken over, remove follow; " +
-			"if you have gone back to the old ensemble, start again in a minute")
+		err = errors.New("the old ensemble has handed over already, within the last minute. To join the new ensemble, " +
+			"remove follow from zoo.cfg. If you have rolled back to the old ensemble, start this server again in a minute")
 	}
 	return t, err
 }
@@ -213,7 +213,7 @@ func (f *migrationStart) joinNewEnsemble(m *recovered, o protocol.Options) (*rec
 	if o.EndsWithCutoverMarker() {
 		cut = o.LastZxid
 	}
-	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).Msg("this server's ensemble has taken over from the old one, and this server joins it")
+	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).Msg("the new ensemble has already taken over from the old ZooKeeper ensemble, so this server joins the new ensemble")
 	var err error
 	switch {
 	case m == nil: // a crash may have left a partial copy of the old ensemble's snapshot

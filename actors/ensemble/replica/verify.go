@@ -144,6 +144,6 @@ func (r *recovered) loadCheckpoint() error {
 func warnOfCopy(found wal.Recovery, last wire.Zxid, log zerolog.Logger) {
 	if found.OriginalLastZxid != 0 {
 		log.Warn().Str("code", "incomplete_copy").Stringer("zxid", last).Stringer("original_zxid", found.OriginalLastZxid).
-			Msg("the data files were copied from a running server and lack its last writes; an ensemble member does not vote until it is synchronized")
+			Msg("the data files were copied from a running server and lack its last writes; if this server is in an ensemble, it does not vote until it has synchronized with the leader")
 	}
 }

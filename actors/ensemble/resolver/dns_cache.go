@@ -44,7 +44,7 @@ func (r *Resolver) load() {
 	}
 	text, err := r.o.CacheStore.Load()
 	if err != nil {
-		r.o.Log.Warn().Str("code", "dns_cache_unreadable").Err(err).Msg("the last known addresses of the other servers cannot be read; this start needs DNS")
+		r.o.Log.Warn().Str("code", "dns_cache_unreadable").Err(err).Msg("the last known addresses of the other servers cannot be read from disk, so this server depends on DNS to find its peers")
 		return
 	}
 	r.saved = text
@@ -72,7 +72,7 @@ func (r *Resolver) save() {
 		return // the data directory does not exist yet; the next lookup tries to save again
 	}
 	if r.saved = text; err != nil {
-		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored; the next start may need DNS")
+		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored on disk; after a restart, this server may not find its peers while DNS is down")
 	}
 }
 

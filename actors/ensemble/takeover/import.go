@@ -80,8 +80,8 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 	if err != nil || later == "" {
 		return err
 	}
-	return fmt.Errorf("%s has writes after %v, the zxid of this server's import: ZooKeeper has run since then, and each side has writes that the other lacks; "+
-		"to keep ZooKeeper's data, move %s away (and %s); to keep this server's data, move that log away", later, adopted, cfg.StateDir(), cfg.LogDir())
+	return fmt.Errorf("the ZooKeeper log %s has writes after %v, the zxid of this server's import: ZooKeeper has run since then, "+
+		"and each side has writes that the other lacks. To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move that log away", later, adopted, cfg.StateDir(), cfg.LogDir())
 }
 
 // takeover is an import in progress.
@@ -127,7 +127,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	}
 	counts := tree.Counts()
 	if nodes, schemes := tree.UnknownACLSchemes(); nodes > 0 {
-		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("ACLs with these unknown schemes are kept, and match nobody")
+		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("the imported data have ACLs with unknown schemes; these ACL entries are kept, but match no client")
 	}
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
 		Int("znodes", counts.Nodes).Int("ephemerals", counts.Ephemerals).Int("sessions", counts.Sessions).
@@ -186,7 +186,7 @@ func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
-		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("there is a snapshot but no transaction log; if the old server had its logs in another directory, stop this server, move its data away and set dataLogDir to that directory")
+		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data have a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the imported data away, and set dataLogDir to that directory")
 	}
 	if f.RemovedEphemerals > 0 {
 		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")

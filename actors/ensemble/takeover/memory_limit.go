@@ -38,7 +38,7 @@ func (b *bounded) Read(p []byte) (int, error) {
 		}
 		freeMemory := b.freeMemory()
 		if freeMemory < minFreeMemory {
-			return 0, fmt.Errorf("%w: %d MB of it were read", zookeeper.ErrOutOfMemory, b.read>>20)
+			return 0, fmt.Errorf("%w: memory ran out after reading %d MB", zookeeper.ErrOutOfMemory, b.read>>20)
 		}
 		b.next = b.read + freeMemory/recheckFraction
 	}
