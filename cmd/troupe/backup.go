@@ -94,7 +94,7 @@ func newBackup() *cobra.Command {
 func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	var every time.Duration
 	if f.options.Destination == "" {
-		return &usageError{errors.New("--to is missing: the directory or s3://BUCKET/PREFIX to back up to")}
+		return &usageError{errors.New("--to is missing: give the directory or s3://BUCKET/PREFIX to back up to")}
 	}
 	if f.keep != "" {
 		if f.options.Retention, err = backup.ParseDuration(f.keep); err != nil {

@@ -44,7 +44,7 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 		defer server.Close()
 		go func() {
 			if err := server.Serve(listener); err != http.ErrServerClosed {
-				log.Error().Str("code", "backup_metrics_failed").Err(err).Msg("metrics are no longer served")
+				log.Error().Str("code", "backup_metrics_failed").Err(err).Msg("the metrics endpoint of the continuous backup has failed; backups continue")
 			}
 		}()
 	}

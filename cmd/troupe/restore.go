@@ -68,7 +68,7 @@ func newRestore() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path")
 			if from == "" {
-				return &usageError{errors.New("--from is missing: the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")}
+				return &usageError{errors.New("--from is missing: give the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")}
 			}
 			at, err := parseMoment(zxid, when)
 			switch {

@@ -44,7 +44,7 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 		return err
 	}
 	if strings.Contains(r.servers.server, "/") {
-		return &usageError{errors.New("--server has a chroot; name the full path with --path or --as instead")}
+		return &usageError{errors.New("--server has a chroot suffix, which is not supported here: remove it, and give the full znode path with --path or --as")}
 	}
 	conn, err := r.servers.dial(ctx, zooCfg, errs)
 	if err != nil {

@@ -127,8 +127,8 @@ func (s *source) verifyServer(ctx context.Context) error {
 	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
 	if err != nil {
 		if s.exposesPassword() {
-			return fmt.Errorf("the password is not sent, because any process could be listening at %s. The server can authenticate itself with admin.forceHttps=true or, "+
-				"if it runs this release on this machine, through its dataDir: %w", s.url, err)
+			return fmt.Errorf("the password is not sent, because any process could be listening at %s. Set admin.forceHttps=true on the server, or run the backup on "+
+				"the server's machine with the same Troupe release, to use the admin socket in its dataDir: %w", s.url, err)
 		}
 		return nil // no password would be sent in clear text, so no verification is needed
 	}
@@ -323,7 +323,7 @@ func (s *source) check(ctx context.Context) error {
 	}
 	s.learnID(its.ID)
 	if its.Port != s.cfg.ClientPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
-		return fmt.Errorf("%s is the admin server of a different server, with clientPort=%d and its data in %s: give each server its own admin.serverPort", s.url, its.Port, its.Data)
+		return fmt.Errorf("%s is the admin server of a different server than the one to back up, with clientPort=%d and its data in %s: give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
 }

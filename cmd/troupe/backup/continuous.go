@@ -81,16 +81,16 @@ func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Con
 func (c *Scheduler) report(r *Result, took time.Duration) {
 	if r.LogGapReason != "" {
 		c.gaps.Inc()
-		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).Msg("the log could not be continued, so a new snapshot was copied")
+		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).Msg("the backup could not extend its copy of the transaction log, so it copied a new snapshot; some earlier points in time may not be restorable")
 	}
 	if r.SyncErr != nil {
 		c.log.Warn().Str("code", "backup_stale_source").Err(r.SyncErr).Msg("the backup may lack the latest writes: the server could not sync with its leader")
 	}
 	if r.CleanupErr != nil {
-		c.log.Warn().Str("code", "backup_cleanup_failed").Err(r.CleanupErr).Msg("the backup is complete, but older files could not be merged or removed")
+		c.log.Warn().Str("code", "backup_cleanup_failed").Err(r.CleanupErr).Msg("the backup is complete, but older backup files could not be merged or removed")
 	}
 	if r.LocalClockAhead > 0 {
-		c.log.Warn().Str("code", "backup_clock_skew").Dur("ahead_ms", r.LocalClockAhead).Msg("this machine's clock is ahead of the server's")
+		c.log.Warn().Str("code", "backup_clock_skew").Dur("ahead_ms", r.LocalClockAhead).Msg("this machine's clock is ahead of the server's, so the backup uses the server's time")
 	}
 	e := c.log.Info().Str("code", "backup_published").Stringer("zxid", r.Zxid).Int("transactions", r.AddedTransactions).Int64("bytes", r.Bytes).Bool("snapshot", r.CopiedSnapshot).
 		Int("merged", r.MergedLogs).Int("removed", r.PrunedFiles).Dur("took_ms", took)

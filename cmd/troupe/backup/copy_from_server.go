@@ -96,8 +96,8 @@ func (t *run) addSnapshot(s SnapshotFile, mark *TxnID) {
 }
 
 func (t *run) errBehind(at Zxid) error {
-	return fmt.Errorf("the server is at zxid %v, and the backup in %s at %v: the server is behind, or belongs to another ensemble. "+
-		"If its data were rolled back by hand, back up to a new location", at, t.Destination, t.m.last())
+	return fmt.Errorf("the server is at zxid %v, but the backup in %s is already at %v: the server is behind, or belongs to another ensemble. "+
+		"If the server's data were rolled back by hand, back up to a new location", at, t.Destination, t.m.last())
 }
 
 // fetchTxnID returns the TxnID of the transaction with a zxid, or nil if the server no longer has it or cannot serve
@@ -267,7 +267,7 @@ func (t *run) sameEnsemble() error {
 	if logged, err := t.m.hasTxn(t.dir, newest); logged || err != nil {
 		return err
 	}
-	return fmt.Errorf("the backup in %s belongs to another ensemble: the two have no znode in common. Use another location", t.Destination)
+	return fmt.Errorf("the backup in %s belongs to another ensemble: the backup and this server have no znode in common. Use another location", t.Destination)
 }
 
 // hasTxn reports whether an intact log file of the backup contains the transaction with this zxid and timestamp.

@@ -197,7 +197,7 @@ func noBackup(path string) error {
 		return err
 	}
 	if !at.IsDir() {
-		return fmt.Errorf("%s is a file: name the directory that the backup is in", path)
+		return fmt.Errorf("%s is a file: name the directory that contains the backup instead", path)
 	}
 	hint := ""
 	if inside, _ := fs.Glob(os.DirFS(path), "*/"+manifestFile); len(inside) > 0 {

@@ -55,7 +55,7 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	for _, kind := range []string{"state", "log"} {
 		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
 		if i < 0 {
-			return "", "", "", fmt.Errorf("%s %w: also name the directory of the same name in its dataDir or dataLogDir, with a second --data", dirs[0], errPartialData)
+			return "", "", "", fmt.Errorf("%s %w: a restore moves old data aside in both dataDir and dataLogDir, under the same directory name; pass the other directory with a second --data", dirs[0], errPartialData)
 		}
 		dir, err := filepath.Abs(dirs[i])
 		if err == nil {

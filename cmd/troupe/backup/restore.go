@@ -69,7 +69,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	defer from.Progress.Stop()
 	defer func() {
 		if errors.Is(err, errDamaged) {
-			err = fmt.Errorf("%w. Nothing is restored from it", err)
+			err = fmt.Errorf("%w. Nothing is restored from this damaged backup", err)
 		}
 	}()
 	if !HasServerFiles(dir) {
@@ -143,7 +143,7 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
-			return nil, fmt.Errorf("%s is not a backup: it has a single state, so --zxid and --time do not apply", r.dir)
+			return nil, fmt.Errorf("%s is not a backup but a server's data directory, which has a single state, so --zxid and --time do not apply", r.dir)
 		}
 		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
 			return nil, err

@@ -27,7 +27,7 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
 		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
 		if c != cfg && knowsOwnID(c) && (!c.Ensemble() || !listed || has(c.MyID)) {
-			return nil, fmt.Errorf("the zoo.cfg with clientPort=%d does not belong to another server of the same ensemble", c.ClientPort)
+			return nil, fmt.Errorf("the additional zoo.cfg with clientPort=%d does not belong to another server of the same ensemble: give each server's zoo.cfg once, all from one ensemble", c.ClientPort)
 		}
 		s, err := newSource(c, o, tlsserver.LocalClientConfig)
 		if err != nil {
@@ -181,7 +181,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 		if gone && s.syncErr != nil {
 			continue
 		}
-		err := errors.New("the server is skipped, because the password would be sent in clear text: set admin.forceHttps=true")
+		err := errors.New("this server is skipped as a backup source, because the password would be sent in clear text: set admin.forceHttps=true")
 		if !s.remote || !s.exposesPassword() {
 			err = s.connect(ctx, t.SyncWithLeader)
 		}

@@ -36,7 +36,7 @@ type storage interface {
 }
 
 // errConflict means that another writer has published a manifest since this one was read.
-var errConflict = errors.New("another backup to the same location was published meanwhile")
+var errConflict = errors.New("another backup to the same location finished while this one was running")
 
 // Store is a backup's directory or bucket. It is not safe for concurrent use.
 type Store struct {
@@ -86,7 +86,7 @@ func incomplete(what string, err error) error {
 	if disk := new(fs.PathError); errors.As(err, &disk) {
 		return err
 	}
-	return fmt.Errorf("%s did not arrive completely: %w", what, err)
+	return fmt.Errorf("the download of %s is incomplete: %w", what, err)
 }
 
 // read passes the file's content to the callback, and verifies its size and checksum. A local file is verified first.

@@ -195,7 +195,7 @@ func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error 
 	}
 	for _, etag := range []string{"", strings.Repeat("0", 32)} {
 		if _, err := b.CompareAndSwap(ctx, name, content, etag); err == nil {
-			return fmt.Errorf("the store of %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups could damage each other: upgrade it, or back up to a directory", b)
+			return fmt.Errorf("the S3 service that hosts %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups could damage each other: upgrade the service, or back up to a directory", b)
 		} else if !errors.Is(err, ErrPreconditionFailed) {
 			return err
 		}
