@@ -63,7 +63,7 @@ func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) e
 		case err != nil:
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
 		case free+persistence.QuarantinedBytes(dir) < need:
-			return fmt.Errorf("%s=%s: no space is left: %d KiB are free, and a start writes about %d KiB; free some space, or enlarge the volume", key, dir, free>>10, need>>10)
+			return fmt.Errorf("%s=%s: no space is left: %d KiB are free, and starting the server writes about %d KiB; free some space, or enlarge the volume", key, dir, free>>10, need>>10)
 		case free < lowBytes:
 			fmt.Fprintf(r.errs, "warning: %s=%s: only %d KiB are free, and a server exits when the disk is full\n", key, dir, free>>10)
 		}

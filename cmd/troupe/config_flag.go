@@ -33,7 +33,7 @@ func (c *configFlag) checkPort() error {
 	case c.port == nil || *c.port == defaultPort:
 		return nil
 	case c.path != "":
-		return &usageError{fmt.Errorf("--port is for a server without a zoo.cfg: set clientPort in %s", c.path)}
+		return &usageError{fmt.Errorf("--port applies only to a server started without a zoo.cfg: set clientPort in %s", c.path)}
 	case *c.port < 1 || *c.port > 65535:
 		return &usageError{fmt.Errorf("--port is %d; want a port from 1 to 65535", *c.port)}
 	}

@@ -106,7 +106,7 @@ func (s *script) restrictACLs(args []string) int {
 	ctx, cancel := context.WithTimeout(context.Background(), 24*time.Hour)
 	defer cancel()
 	if err := container.RestrictRootACL(ctx, args[0], args[1]); err != nil {
-		printError(s.errs, fmt.Errorf("the tree is still open to everybody: %w", err))
+		printError(s.errs, fmt.Errorf("cannot restrict the ACL of the root znode, so the tree is still open to everybody: %w", err))
 		return 1
 	}
 	return 0

@@ -61,7 +61,7 @@ func newExport() *cobra.Command {
 				return err
 			}
 			if to == "" {
-				return &usageError{errors.New("--to is missing: the dataDir of the Apache ZooKeeper server. For a subtree as text, give --path")}
+				return &usageError{errors.New("--to is missing: give the dataDir of the Apache ZooKeeper server to export to. To export a subtree as text, give --path instead")}
 			}
 			cfg, _, err := c.load()
 			if err != nil {
@@ -80,7 +80,7 @@ func newExport() *cobra.Command {
 
 func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if pid, running, err := daemon.LockHolder(cfg.DataDir); err == nil && running {
-		return fmt.Errorf("process %d serves from %s: stop it first, or the export would miss later writes", pid, cfg.DataDir)
+		return fmt.Errorf("a server (process %d) is running on %s: stop it first, or the export would miss later writes", pid, cfg.DataDir)
 	}
 	dir, err := filepath.Abs(to)
 	if err != nil {

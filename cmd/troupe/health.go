@@ -69,7 +69,7 @@ func newHealth() *cobra.Command {
 				return err
 			}
 			if canStop == "self" && len(t.servers) > 1 {
-				return &usageError{errors.New("--can-stop self needs a single --server; or give the server's id")}
+				return &usageError{errors.New("--can-stop self needs a single --server address; with several addresses, pass the server's id instead of self")}
 			}
 			r := t.awaitHealth(cmd.Context(), canStop, wait)
 			if asJSON {

@@ -84,7 +84,7 @@ func newHistory() *cobra.Command {
 			return &usageError{errors.New("the znode path is missing")}
 		}
 		if !strings.HasPrefix(args[0], "/") {
-			return &usageError{fmt.Errorf("want the path of a znode first, which begins with /, not %q", args[0])}
+			return &usageError{fmt.Errorf("the first argument must be the path of a znode, beginning with /, not %q", args[0])}
 		}
 		if query.Path = strings.TrimRight(args[0], "/"); query.Path == "" {
 			query.Path = "/"
@@ -93,7 +93,7 @@ func newHistory() *cobra.Command {
 			return &usageError{errors.New("want --data or a zoo.cfg, and not both")}
 		}
 		if len(dirs) > 2 {
-			return &usageError{errors.New("want --data at most twice, for a dataDir and its dataLogDir")}
+			return &usageError{errors.New("--data can be given at most twice: once for a dataDir and once for its dataLogDir")}
 		}
 		return zooCfg(cmd, args[1:])
 	}

@@ -71,7 +71,7 @@ func (s *script) refuseWhileCommitted() error {
 	}
 	set, err := api.StatefulSet(context.Background(), name)
 	if err == nil && set.Metadata.Annotations[kube.RestoreAnnotation] != "" {
-		return fmt.Errorf("an earlier restore is still committed: run 'kubectl annotate statefulset/%s %s-' first", name, kube.RestoreAnnotation)
+		return fmt.Errorf("the StatefulSet still has the annotation of an earlier restore: remove it first with 'kubectl annotate statefulset/%s %s-'", name, kube.RestoreAnnotation)
 	}
 	return err
 }
@@ -118,11 +118,11 @@ func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Rea
 	})
 	var result bytes.Buffer
 	if run(slices.Concat([]string{"restore", "--dry-run"}, source, moment), io.MultiWriter(&result, s.errs), s.errs) != 0 {
-		return errors.New("nothing is staged, and the server is unchanged")
+		return errors.New("the dry run of the restore failed: nothing is staged, and the server is unchanged")
 	}
 	zxid := resolvedZxid.FindStringSubmatch(result.String())
 	if zxid == nil {
-		return errors.New("'troupe restore --dry-run' has named no zxid")
+		return errors.New("cannot stage the restore: the output of 'troupe restore --dry-run' contains no zxid to restore to")
 	}
 	// Pin the zxid in the plan, since a backup in S3 keeps growing and all pods must restore the same state.
 	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
@@ -144,7 +144,7 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 	case plan == nil:
 		return err
 	case p.apiErr != nil:
-		return fmt.Errorf("restore %s is staged, and whether it is committed is unknown: %w", plan.ID, p.apiErr)
+		return fmt.Errorf("restore %s is staged on this pod, but the StatefulSet annotation that says whether to apply it cannot be read: %w", plan.ID, p.apiErr)
 	case p.set.Metadata.Annotations[kube.RestoreAnnotation] != plan.ID:
 		fmt.Fprintf(p.errs, "troupe: restore %s is staged but not committed: starting with the existing data\n", plan.ID)
 		return nil

@@ -55,7 +55,7 @@ func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
 	case len(args) == 0:
 		return nil
 	case len(args) > 1 || cmd.Flags().Changed("server"):
-		return &usageError{errors.New("want only one zoo.cfg, or --server")}
+		return &usageError{errors.New("want only one zoo.cfg, or else --server without a zoo.cfg")}
 	}
 	if _, err := os.Stat(args[0]); err != nil {
 		return &usageError{fmt.Errorf("want a zoo.cfg, or an address after --server: %w", err)}
@@ -299,7 +299,7 @@ func noArgument(_ *cobra.Command, args []string) error {
 
 func oneServer(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return &usageError{errors.New("want one server, in quotes because of the semicolon")}
+		return &usageError{errors.New("want one server line as the argument, in quotes because of the semicolon: 'N=host:2888:3888;2181'")}
 	}
 	return nil
 }

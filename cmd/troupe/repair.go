@@ -92,7 +92,7 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
 		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.LastRecoveredZxid, lostWrites(s))
 	default:
-		return fmt.Errorf("the data can be rebuilt only up to zxid %v, without %s. Nothing was changed. To accept that, run '%s'; or restore a backup",
+		return fmt.Errorf("the data can be rebuilt only up to zxid %v, which would lose %s. Nothing was changed. To accept the loss, run '%s'; or restore a backup",
 			s.LastRecoveredZxid, lostWrites(s), repair.RepairCommand(cfg, repair.AcceptDataLossFlag))
 	}
 	if err != nil {

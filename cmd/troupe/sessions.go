@@ -56,7 +56,7 @@ func newSessions() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ending := cmd.Flags().Changed("end")
 			if ending && (end == "" || client != "") {
-				return &usageError{errors.New("--end wants the id of one session, and no --client")}
+				return &usageError{errors.New("--end takes the id of one session, and cannot be combined with --client")}
 			}
 			if err := t.open(cmd); err != nil {
 				return err

@@ -166,7 +166,7 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("%w\nThe subtree is incomplete. Run the same command again to finish it", err)
 	case len(done.Conflicts) > 0:
-		return fmt.Errorf("clients changed %d znodes after the plan was made; their writes were kept. Make a new plan to see what still differs", len(done.Conflicts))
+		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. Do a dry run to see what still differs", len(done.Conflicts))
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ func newTakeover() *cobra.Command {
 				return &usageError{errors.New("--result only reports the outcome of the last takeover, and cannot be combined with other flags")}
 			}
 			if !o.result && o.reconfigure == (len(o.closed) > 0) {
-				return &usageError{errors.New("want either --closed, with the client addresses of all old servers, or --reconfigure")}
+				return &usageError{errors.New("a takeover needs either --closed with the client addresses of all old ZooKeeper servers (after you have closed those ports), or --reconfigure")}
 			}
 			cfg, err := c.loadPartial()
 			if err != nil {
@@ -90,7 +90,7 @@ func newTakeover() *cobra.Command {
 			case cut != 0 && o.result:
 				return reportOutcome(cmd.Context(), cfg, cut, nil, cmd.OutOrStdout())
 			case cut != 0:
-				return fmt.Errorf("the old ensemble has handed over already, after zxid %v: 'troupe takeover --result' shows the next step", cut)
+				return fmt.Errorf("the old ensemble has handed over already: Troupe took over from ZooKeeper after zxid %v: 'troupe takeover --result' shows the next step", cut)
 			case o.result:
 				last, err := apache.TakeoverResult(cfg.DataDir)
 				return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
@@ -172,7 +172,7 @@ func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io
 		return 0, fmt.Errorf("no server runs on %s", cfg.DataDir)
 	}
 	if len(cfg.Follow) == 0 {
-		return 0, errors.New("this server follows no ensemble: its configuration has no follow= line")
+		return 0, errors.New("nothing to take over: this server follows no ensemble of Apache ZooKeeper, because its configuration has no follow= line")
 	}
 	for _, address := range o.closed {
 		if err := verifyPortClosed(interrupted, address); err != nil {
@@ -198,7 +198,7 @@ func verifyPortClosed(ctx context.Context, address string) error {
 		return fmt.Errorf("%s could not be checked: %w", address, err)
 	}
 	_ = conn.Close() // the connection was only a probe
-	return fmt.Errorf("%s still accepts clients, whose writes would be lost: restart that server without its clientPort", address)
+	return fmt.Errorf("the old ZooKeeper server at %s still accepts clients, whose writes would be lost: restart that server without its clientPort", address)
 }
 
 // verifyAllFollowing returns an error if another new server does not follow the old ensemble, because it would miss the
@@ -207,18 +207,18 @@ func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) 
 	for _, s := range cfg.OtherServers() {
 		port := cfg.ClientPortOf(s)
 		if port == 0 {
-			return fmt.Errorf("cannot check whether server.%d follows the old ensemble: "+
-				"add its client port to its line, as in server.%[1]d=HOST:2888:3888;2181, on all new servers", s.ID)
+			return fmt.Errorf("cannot check whether server.%d follows the old ensemble, because its client port is unknown: "+
+				"on all new servers, add its client port to its line, as in server.%[1]d=HOST:2888:3888;2181", s.ID)
 		}
 		other := *cfg
 		other.ClientAddress, other.ClientPort, other.Secure = s.Host, port, config.Secure{} // probe without TLS
 		address := net.JoinHostPort(s.Host, strconv.Itoa(port))
 		mode, err := daemon.ServerMode(ctx, &other)
 		if err != nil {
-			return fmt.Errorf("%s does not follow the old ensemble: %w", address, err)
+			return fmt.Errorf("the new server at %s does not follow the old ensemble: %w", address, err)
 		}
 		if mode != "observer" {
-			return fmt.Errorf("%s does not follow the old ensemble: it is %s", address, mode)
+			return fmt.Errorf("the new server at %s does not follow the old ensemble: it is %s, not an observer", address, mode)
 		}
 		fmt.Fprintf(out, "%s follows the old ensemble.\n", address)
 	}

@@ -90,7 +90,7 @@ func newTop() *cobra.Command {
 			case t.limit < 1 || t.limit > 1000:
 				return &usageError{fmt.Errorf("--limit is %d; want one from 1 to 1000", t.limit)}
 			case t.interval < time.Second:
-				return &usageError{fmt.Errorf("--interval is %v; want at least 1s, at which servers update their rates", t.interval)}
+				return &usageError{fmt.Errorf("--interval is %v; want at least 1s, because servers update their rates once per second", t.interval)}
 			}
 			if err := t.open(cmd); err != nil {
 				return err

@@ -87,7 +87,7 @@ func readMembers(path string) (string, error) {
 		}
 	}
 	if len(lines) == 0 {
-		return "", fmt.Errorf("the file has no server.N line")
+		return "", fmt.Errorf("the membership file for reconfig has no server.N line")
 	}
 	return strings.Join(lines, "\n"), nil
 }

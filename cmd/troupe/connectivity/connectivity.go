@@ -80,7 +80,7 @@ func checkPeerTLS(ctx context.Context, cfg *config.Config) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("peers with the same stores would reject this server (server.%d, %s): %v. ZooKeeper 3.9.0 to 3.9.5 did not verify host names between servers",
+	return []string{fmt.Sprintf("peers with the same keystore and truststore would reject this server (server.%d, %s): %v. ZooKeeper 3.9.0 to 3.9.5 did not verify host names between servers",
 		cfg.MyID, strings.Join(hosts, ", "), err)}
 }
 

@@ -128,7 +128,7 @@ func await(told <-chan notice, wait time.Duration, warning *string) (holds, read
 				return holds, false, nil
 			}
 		case <-stuck:
-			return holds, false, errors.New("the server has not opened its data directory yet; it is still trying")
+			return holds, false, errors.New("timed out waiting for the server to open its data directory; the server process is still trying")
 		}
 	}
 }

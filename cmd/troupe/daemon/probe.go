@@ -96,7 +96,7 @@ func exchange(ctx context.Context, cfg *config.Config, request []byte, limit int
 func Ping(ctx context.Context, cfg *config.Config) error {
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)
 	if err == nil && len(answer) == 0 {
-		err = errors.New("the server closes the connection without an answer")
+		err = errors.New("the server closed the connection without answering the probe")
 	}
 	return err
 }

@@ -235,7 +235,7 @@ func TestRun_FailsWhenAllServersExit(t *testing.T) {
 	r := run(t, plan)
 	select {
 	case err := <-r.done:
-		if err == nil || err.Error() != "no server is left" {
+		if err == nil || !strings.HasPrefix(err.Error(), "no server is left") {
 			t.Fatalf("error = %v, want \"no server is left\"", err)
 		}
 	case <-time.After(waitTimeout):

@@ -41,7 +41,7 @@ func (p Plan) check() error {
 	case n > portStep:
 		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
 	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:
-		return fmt.Errorf("base port %d: want one from 1 to %d, since the %d ports after it are used, too", p.BasePort, 65535-4*portStep, 4*portStep)
+		return fmt.Errorf("base port %d is out of range: want one from 1 to %d, because the ensemble also uses ports up to %d above the base port", p.BasePort, 65535-4*portStep, 4*portStep)
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func (e *ensemble) watch(ctx context.Context) error {
 func (e *ensemble) pause() error {
 	for _, c := range e.children {
 		if c.process.ExitCode() != 0 {
-			return errors.New("no server is left")
+			return errors.New("no server is left running in the local ensemble, and at least one exited with an error")
 		}
 	}
 	if !e.paused {
@@ -256,7 +256,7 @@ func (c *child) stopRestarted() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if _, err := daemon.Terminate(ctx, c.dataDir()); err != nil {
-		return fmt.Errorf("end %s, which was started again: %w", c.name(), err)
+		return fmt.Errorf("cannot stop %s, which was restarted as a separate process: %w", c.name(), err)
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func load(state *snapshot.Snapshot) (*znode.Tree, error) {
 	err := state.Load(func(path string, value []byte) error {
 		z, err := schema.UnpackZnode(value)
 		if err == nil && !l.AddNode(path, z) {
-			err = errors.New("its parent is missing")
+			err = errors.New("the znode's parent is missing")
 		}
 		if err != nil {
 			return fmt.Errorf("%w: checkpoint, %q: %w", persistence.ErrDamaged, path, err)

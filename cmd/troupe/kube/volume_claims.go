@@ -49,9 +49,9 @@ func compareClaims(live, want []claim) (differ bool, err error) {
 		after, has := findClaim(want, name)
 		switch {
 		case had != has && name != optionalClaim:
-			return false, fmt.Errorf("the volume %s cannot be added to or removed from an installed release: restore a backup into a new release", name)
+			return false, fmt.Errorf("the volume %s cannot be added to or removed from an installed Helm release: restore a backup into a new release", name)
 		case had && has && before.Spec.StorageClassName != after.Spec.StorageClassName:
-			return false, fmt.Errorf("the storage class of the volume %s cannot be changed: restore a backup into a new release", name)
+			return false, fmt.Errorf("the storage class of the volume %s cannot be changed: restore a backup into a new Helm release", name)
 		}
 		differ = differ || had != has || before.bytes() != after.bytes()
 	}
@@ -146,7 +146,7 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		return err == nil && !current.Metadata.terminating(), nil
 	})
 	if err != nil {
-		return fmt.Errorf("the pods run without a StatefulSet; repeat the Helm command to create it: %w", err)
+		return fmt.Errorf("the StatefulSet was deleted to change its volumes and could not be recreated, so the pods run without a StatefulSet; repeat the Helm command to create it: %w", err)
 	}
 	// Restore the earlier field managers, or Helm's next apply would conflict.
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)

@@ -19,7 +19,7 @@ import (
 )
 
 // ErrHealthUnsupported means that a server answers, but not with the ensemble's health.
-var ErrHealthUnsupported = errors.New("the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
+var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
 
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.
@@ -123,6 +123,6 @@ func (e *Ensemble) derive(ctx context.Context, states []ServerState) health.Repo
 	}
 	r := health.Assess(v)
 	r.Standalone = len(states) == 1 && states[0].Mode == "standalone"
-	r.Warnings = append(r.Warnings, "no server answers hlth, so this report is derived from srvr, and lacks lag and holds")
+	r.Warnings = append(r.Warnings, "no server answers hlth, so this report is derived from srvr, and shows neither replication lag nor whether the cluster version is held")
 	return r
 }

@@ -146,7 +146,7 @@ func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []Serve
 const askTimeout = 3 * time.Second
 
 // ErrNoClientPort means that a server cannot be queried, because its client port is not known.
-var ErrNoClientPort = errors.New("its server line has no client port: add its client address to --server")
+var ErrNoClientPort = errors.New("cannot query this member, because its server line has no client port: add its client address to --server")
 
 func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState {
 	st := ServerState{Server: s}
@@ -237,8 +237,8 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, wit
 	case l.QuorumConfig().Quorum().IsQuorum(serving):
 		return nil
 	case l.Groups.IsHierarchical():
-		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these first: %s",
+		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these servers first: %s",
 			voters, len(serving), strings.Join(missing, ", "))
 	}
-	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. Start or replace these first: %s", voters, len(serving), strings.Join(missing, ", "))
+	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. Start or replace these servers first: %s", voters, len(serving), strings.Join(missing, ", "))
 }

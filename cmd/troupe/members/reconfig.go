@@ -24,7 +24,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
 	if _, listed := e.list.Groups.GroupOf[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
-		return s, fmt.Errorf("the ensemble has groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
+		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
 		return s, err
@@ -121,7 +121,7 @@ func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough f
 		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
 			if state.Err != nil {
-				return state, fmt.Errorf("server %d cannot be reached: %w; start it, with the ensemble's server lines and its own in its zoo.cfg", s.ID, state.Err)
+				return state, fmt.Errorf("server %d cannot be reached: %w; start it with a zoo.cfg that has a server.N line for itself and for every current member", s.ID, state.Err)
 			}
 			return state, fmt.Errorf("server %d runs at %s, but does not follow the ensemble yet: run 'troupe status' there to see why", s.ID, strings.Join(clientAddresses(s), " and "))
 		}

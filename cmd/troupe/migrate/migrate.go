@@ -77,7 +77,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 	}
 	again, err := read(ctx, keeper, "Reading Keeper again", o.Progress)
 	if err != nil {
-		return r, fmt.Errorf("read Keeper again: %w", err)
+		return r, fmt.Errorf("cannot re-read ClickHouse Keeper to verify the copy: %w", err)
 	}
 	if path := source.firstChange(again); path != "" {
 		return r, fmt.Errorf("verification failed: %s has changed in Keeper during the copy. Stop all writers; %s", subtree.QuotePath(path), startOver)
@@ -174,7 +174,7 @@ func (t *tree) verifyCopy(ctx context.Context, troupe *subtree.Conn, meter *prog
 		meter.Add(1)
 		i, known := t.index[got.Path]
 		if !known {
-			return fmt.Errorf("%s is not in Keeper", subtree.QuotePath(got.Path))
+			return fmt.Errorf("znode %s exists in Troupe but is not in Keeper", subtree.QuotePath(got.Path))
 		}
 		found++
 		if what := difference(&got, &t.nodes[i]); what != "" {
@@ -183,7 +183,7 @@ func (t *tree) verifyCopy(ctx context.Context, troupe *subtree.Conn, meter *prog
 		return nil
 	})
 	if err == nil && found != len(t.nodes) {
-		err = fmt.Errorf("%d of %d znodes were copied", found, len(t.nodes))
+		err = fmt.Errorf("only %d of %d znodes were copied", found, len(t.nodes))
 	}
 	return err
 }

@@ -40,7 +40,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 		o.ReloadConfig, stopReading = func() ([]string, []string, error) { return r.reload("reload") }, r.start(loaded)
 		var err error
 		if o.RedactedConfig, err = config.RedactedText(path); err != nil {
-			log.Warn().Str("code", "config_not_shown").Err(err).Msg("cannot read the configuration file for the admin server and the console")
+			log.Warn().Str("code", "config_not_shown").Err(err).Msg("cannot read the configuration file, so the admin server and the web console will not display it")
 		}
 	}
 	a := httpapi.New(o)
@@ -49,8 +49,8 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	}
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {
-			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running: set another port with admin.serverPort, or set admin.enableServer=false")
-			warn(fmt.Errorf("the admin server is not running, so do not send passwords to its port: %w; set another port with admin.serverPort, or set admin.enableServer=false", err))
+			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running, because it cannot listen on its port: set another port with admin.serverPort, or set admin.enableServer=false")
+			warn(fmt.Errorf("the admin server is not running, so do not send passwords to its port, where another process may be listening: %w; set another port with admin.serverPort, or set admin.enableServer=false", err))
 		} else {
 			scheme := "http://"
 			if h := f.Config.Admin.HTTPS; h != nil && h.Only {

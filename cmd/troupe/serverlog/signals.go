@@ -83,10 +83,10 @@ func (j *Log) LogCrashOutput(logPath string) {
 	}
 	text, err := daemon.ReadAndTruncateStdout(logPath)
 	if err != nil {
-		j.Warn().Str("code", "previous_output_unreadable").Err(err).Msg("cannot move the previous server's stdout and stderr into the log")
+		j.Warn().Str("code", "previous_output_unreadable").Err(err).Msg("cannot copy the stdout and stderr output of the previous server process into the log")
 	}
 	if text = strings.TrimSpace(text); text != "" {
-		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).Msg("the previous server wrote to stdout or stderr, probably because it crashed")
+		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).Msg("the previous server process wrote to stdout or stderr, probably because it crashed")
 		j.logParagraphs(text, "output of a server")
 	}
 }

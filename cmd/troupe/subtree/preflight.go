@@ -77,12 +77,12 @@ func (p *Plan) checkSizes(ctx context.Context) error {
 	}
 	size := len(largest.Path) + len(largest.Data)
 	if limit > 0 && size+setDataOverhead > limit {
-		return largest.refused(fmt.Errorf("its %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
+		return largest.refused(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
 	}
 	if limit == 0 && largest.oversized { // a server closes the connection after a request that is too large
 		probe := &wire.SetData{Path: missingParent, Data: make([]byte, size-len(missingParent))}
 		if _, err = p.conn.read(ctx, []wire.Request{probe}); lost(err) {
-			return largest.refused(fmt.Errorf("its %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))
+			return largest.refused(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))
 		}
 	}
 	return err
