@@ -118,7 +118,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	if err := r.Save(dir); err != nil {
 		t.Fatal(err)
 	}
-	for name, words := range map[string]string{"report.txt": "linearizable: /r: no order", "report.html": "kill-leader, server [2]",
+	for name, words := range map[string]string{"report.txt": "linearizable: /r: its history is not linearizable", "report.html": "kill-leader, server [2]",
 		"report.json": `"seed": 1`, "history.jsonl": `"kind":"write"`, "violation1.html": "<html", "jepsen/lists.edn": "",
 		"jepsen/registers/r.edn": `:f :read, :value "y"`} {
 		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(b), words) {

@@ -79,9 +79,9 @@ func (w *world) randomConfig() (c quorum.Config) {
 
 // randomGroups draws groups and weights, some of which are 0.
 func (w *world) randomGroups(voters []wire.ServerID) (g quorum.Groups) {
-	g.GroupOf, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
+	g.Of, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
 	for _, id := range voters {
-		g.GroupOf[id] = int64(w.rnd.IntN(3))
+		g.Of[id] = int64(w.rnd.IntN(3))
 		if w.oneIn(2) {
 			g.Weights[id] = int64(w.rnd.IntN(4))
 		}

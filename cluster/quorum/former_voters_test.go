@@ -57,9 +57,9 @@ func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 	for id := range wire.ServerID(40) {
 		many.Voters = append(many.Voters, id)
 	}
-	fewer, weighted := Config{Voters: many.Voters[1:]}, Config{Voters: many.Voters, Groups: Groups{GroupOf: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+	fewer, weighted := Config{Voters: many.Voters[1:]}, Config{Voters: many.Voters, Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for _, id := range many.Voters {
-		weighted.Groups.GroupOf[id] = 1
+		weighted.Groups.Of[id] = 1
 	}
 	if !QuorumsIntersect(many, fewer) || !QuorumsIntersect(weighted, weighted) || QuorumsIntersect(many, weighted) {
 		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", QuorumsIntersect(many, fewer), QuorumsIntersect(weighted, weighted), QuorumsIntersect(many, weighted))
@@ -71,7 +71,7 @@ func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
-	heavy.Groups = Groups{GroupOf: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
+	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
 	c := heavy.WithFormerConfigs([]Config{same, heavy})
 	alone, two := map[wire.ServerID]bool{1: true}, map[wire.ServerID]bool{1: true, 3: true}
 	if !heavy.Quorum().IsQuorum(alone) || c.Quorum().IsQuorum(alone) || !c.Quorum().IsQuorum(two) {
@@ -90,7 +90,7 @@ func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
-	heavy.Groups = Groups{GroupOf: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
+	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
 	for name, c := range map[string]struct {
 		used, store []string
 		former      int
@@ -114,7 +114,7 @@ func TestConfig_QuorumRuleRoundTripsAsText(t *testing.T) {
 	for range 100 {
 		c := grouped(rnd)
 		got, err := ParseConfig(c.QuorumRuleText())
-		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.GroupOf, c.Groups.GroupOf) {
+		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
 			t.Fatalf("%+v was parsed back as %+v, %v", c, got, err)
 		}
 	}

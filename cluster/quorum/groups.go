@@ -16,12 +16,12 @@ import (
 // Groups holds the settings of hierarchical quorums (group.N and weight.N). The zero value has no groups, and all
 // voters count equally.
 type Groups struct {
-	GroupOf map[wire.ServerID]int64 // the group of each server
+	Of      map[wire.ServerID]int64 // the group of each server
 	Weights map[wire.ServerID]int64 // weights of the servers with a weight line; the default is 1
 }
 
 // IsHierarchical reports whether there are groups or weights.
-func (g Groups) IsHierarchical() bool { return len(g.GroupOf)+len(g.Weights) > 0 }
+func (g Groups) IsHierarchical() bool { return len(g.Of)+len(g.Weights) > 0 }
 
 // IsGroupKey reports whether a configuration key sets a group or a weight. Like Apache ZooKeeper, it checks only the
 // prefix.
@@ -31,8 +31,8 @@ func IsGroupKey(key string) bool {
 
 // Set parses a setting for which IsGroupKey is true.
 func (g *Groups) Set(key, value string) error {
-	if g.GroupOf == nil {
-		g.GroupOf, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
+	if g.Of == nil {
+		g.Of, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
 	}
 	_, number, _ := strings.Cut(key, ".")
 	n, err := strconv.ParseInt(number, 10, 64)
@@ -52,10 +52,10 @@ func (g *Groups) Set(key, value string) error {
 		if err != nil {
 			return wire.MarshallingError.Because("want server ids separated by colons, as in 1:2:3")
 		}
-		if _, twice := g.GroupOf[wire.ServerID(id)]; twice {
+		if _, twice := g.Of[wire.ServerID(id)]; twice {
 			return fmt.Errorf("server %d is in several groups", id)
 		}
-		g.GroupOf[wire.ServerID(id)] = n
+		g.Of[wire.ServerID(id)] = n
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (g Groups) CheckAllVotersGrouped(voters []wire.ServerID) error {
 		return nil
 	}
 	for _, id := range voters {
-		if _, ok := g.GroupOf[id]; !ok {
+		if _, ok := g.Of[id]; !ok {
 			return fmt.Errorf("server %d is in no group", id)
 		}
 	}
@@ -95,9 +95,9 @@ func (g Groups) CheckQuorumPossible(voters []wire.ServerID) error {
 
 // Without returns the groups without some servers.
 func (g Groups) Without(ids []wire.ServerID) Groups {
-	rest := Groups{GroupOf: maps.Clone(g.GroupOf), Weights: maps.Clone(g.Weights)}
+	rest := Groups{Of: maps.Clone(g.Of), Weights: maps.Clone(g.Weights)}
 	for _, id := range ids {
-		delete(rest.GroupOf, id)
+		delete(rest.Of, id)
 		delete(rest.Weights, id)
 	}
 	return rest
@@ -109,8 +109,8 @@ func (g Groups) String(voters []wire.ServerID) string {
 		return ""
 	}
 	members, weights := make(map[int64][]string), maps.Clone(g.Weights)
-	for _, id := range slices.Sorted(maps.Keys(g.GroupOf)) {
-		members[g.GroupOf[id]] = append(members[g.GroupOf[id]], fmt.Sprint(int64(id)))
+	for _, id := range slices.Sorted(maps.Keys(g.Of)) {
+		members[g.Of[id]] = append(members[g.Of[id]], fmt.Sprint(int64(id)))
 	}
 	for _, id := range voters {
 		weights[id] = g.weight(id)
@@ -141,7 +141,7 @@ type weighted struct {
 
 func (g Groups) quorum(voters []wire.ServerID) Hierarchy {
 	byNumber := make(map[int64]*group)
-	for id, n := range g.GroupOf {
+	for id, n := range g.Of {
 		if byNumber[n] == nil {
 			byNumber[n] = &group{}
 		}

@@ -12,9 +12,9 @@ import (
 
 // grouped returns a random configuration with groups, in which some members have no vote or no weight.
 func grouped(rnd *rand.Rand) Config {
-	c := Config{Groups: Groups{GroupOf: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+	c := Config{Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for id := wire.ServerID(1); id <= wire.ServerID(3+rnd.Intn(7)); id++ {
-		c.Groups.GroupOf[id] = int64(rnd.Intn(4))
+		c.Groups.Of[id] = int64(rnd.Intn(4))
 		if rnd.Intn(2) == 0 {
 			c.Groups.Weights[id] = int64(rnd.Intn(4))
 		}
@@ -31,7 +31,7 @@ func TestHierarchy_MatchesBruteForce(t *testing.T) {
 	for range 5000 {
 		c := grouped(rnd)
 		acked := map[wire.ServerID]wire.Zxid{}
-		for id := range c.Groups.GroupOf {
+		for id := range c.Groups.Of {
 			acked[id] = wire.Zxid(rnd.Intn(6))
 		}
 		want := wire.Zxid(0)
@@ -60,7 +60,7 @@ func reached(acked map[wire.ServerID]wire.Zxid, z wire.Zxid) map[wire.ServerID]b
 // with nonzero weight.
 func isQuorum(c Config, votes map[wire.ServerID]bool) bool {
 	total, sum := map[int64]int64{}, map[int64]int64{}
-	for id, g := range c.Groups.GroupOf {
+	for id, g := range c.Groups.Of {
 		total[g] += c.Groups.weight(id)
 		if votes[id] && slices.Contains(c.Voters, id) {
 			sum[g] += c.Groups.weight(id)
@@ -83,7 +83,7 @@ func TestHierarchy_AnyTwoQuorumsIntersect(t *testing.T) {
 	rnd := rand.New(rand.NewSource(2))
 	for range 5000 {
 		c, one, other := grouped(rnd), map[wire.ServerID]bool{}, map[wire.ServerID]bool{}
-		for id := range c.Groups.GroupOf {
+		for id := range c.Groups.Of {
 			one[id] = rnd.Intn(2) == 0
 			other[id] = !one[id]
 		}

@@ -23,7 +23,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 	if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
 		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
-	if _, listed := e.list.Groups.GroupOf[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
+	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
 		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
