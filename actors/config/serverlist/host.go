@@ -30,7 +30,7 @@ func ParseHost(s string) (string, error) {
 	}
 	for _, r := range inner {
 		if r <= ' ' || r == 0x7f || strings.ContainsRune(forbidden, r) {
-			return "", fmt.Errorf("the character %q cannot be in a host name", r)
+			return "", fmt.Errorf("%q cannot be in a host name", r)
 		}
 	}
 	if inner == "" {

@@ -82,7 +82,7 @@ func TestListener_IdentifiesClientByAltName(t *testing.T) {
 		}
 	}
 	p.cutoff.Close()
-	if log := p.log.String(); !strings.Contains(log, "2 of its 2 alternative names") {
+	if log := p.log.String(); !strings.Contains(log, "2 of the client certificate's 2 subject alternative names") {
 		t.Errorf("the log does not say why a client is identified by its subject: %s", log)
 	}
 }

@@ -134,7 +134,7 @@ export const words = {
       'server {}: {}': '{0}번 서버: {1}',
       'this server is not a member of the ensemble; stop it; to make it a member, run \'troupe ensemble add\' or, with ensemble.servers, move the directory troupe in its dataDir and dataLogDir to a safe place and restart it': '이 서버는 앙상블의 멤버가 아닙니다. 서버를 중지하세요. 멤버로 만들려면 \'troupe ensemble add\'를 실행하거나, ensemble.servers를 쓰는 경우 dataDir와 dataLogDir의 troupe 디렉터리를 안전한 곳으로 옮긴 뒤 다시 시작하세요',
       'this server is not a member of the ensemble': '이 서버는 앙상블의 멤버가 아닙니다',
-      'too few of the reachable voters have their data; the empty ones may have lost acknowledged writes: start the other voters or, if their data are permanently lost, set trustEmptyServers=true on the empty servers for one start':
+      'too few of the reachable voters have their data; the empty voters may have lost acknowledged writes: start the other voters. If their data are permanently lost, set trustEmptyServers=true on the empty servers for one start':
         '연결된 투표 서버 가운데 데이터가 있는 서버가 부족합니다. 나머지 서버를 시작하세요. 그 데이터를 되찾을 수 없다면 빈 서버를 trustEmptyServers=true로 한 번 시작하세요',
       'the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: server {} may have later writes; give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time; if their data are permanently lost, set trustEmptyServers=true on the remaining servers for one start':
         '이 서버의 server.N, group.N 또는 weight.N 설정이 바뀌었는데, 연결된 투표 서버가 이전 구성의 쿼럼을 채우지 못합니다. {0}번 서버에 더 최신 쓰기가 있을 수 있습니다. 다른 서버도 같은 설정으로 다시 시작하거나, 이전 설정으로 되돌려 한 번에 한 대씩 교체하세요. 그 데이터를 되찾을 수 없다면 남은 서버를 trustEmptyServers=true로 한 번 시작하세요',
@@ -143,7 +143,7 @@ export const words = {
         '앙상블에 리더가 있지만 이 서버는 리더와 연결되어 있지 않습니다. 두 서버의 멤버십 구성을 비교하고 그 사이의 네트워크를 확인하세요',
       'the ensemble has a leader, and this server has no link to it': '앙상블에 리더가 있지만 이 서버는 리더와 연결되어 있지 않습니다',
       'no leader has been elected yet': '아직 리더가 선출되지 않았습니다',
-      'this server has committed writes up to {}, which the ensemble lacks; the ensemble\'s data replace them, and they are saved in its dataDir as troupe.before-...; to revert to them, see Diverged logs in \'troupe help recovery\'':
+      'this server has committed writes up to {}, which the ensemble lacks; the ensemble\'s data replace these writes, and this server\'s old data are saved in its dataDir as troupe.before-...; to revert to the old data, see Diverged logs in \'troupe help recovery\'':
         '이 서버에는 앙상블에 없는 커밋된 쓰기가 {0}까지 있습니다. 앙상블의 데이터로 교체되며, 기존 데이터는 dataDir에 troupe.before-...로 보관됩니다. 그 데이터로 되돌리려면 \'troupe help recovery\'의 Diverged logs를 보세요',
       'this server and another voter have committed different writes, and a quorum needs both; start the other voters, or see Diverged logs in \'troupe help recovery\'':
         '이 서버와 다른 서버에 서로 다른 쓰기가 커밋되어 있고, 둘 중 하나가 없으면 정족수를 채울 수 없습니다. 다른 투표 서버를 시작하거나 \'troupe help recovery\'의 Diverged logs를 보세요',

@@ -100,7 +100,7 @@ func TestLogin_AcceptsOnlyValidTickets(t *testing.T) {
 		{"AES and SHA-1", clientWithTicket(t, keys, service, aes, now), ""},
 		{"AES and SHA-2", clientWithTicket(t, keys, service, sha2, now), ""},
 		{"RC4", clientWithTicket(t, keys, service, etypeID.RC4_HMAC, now), "RC4"},
-		{"another service of the keytab", clientWithTicket(t, keys, "other/localhost", aes, now), "this server is zookeeper/localhost"},
+		{"another service of the keytab", clientWithTicket(t, keys, "other/localhost", aes, now), "principal is zookeeper/localhost"},
 		{"another key", clientWithTicket(t, wrong, service, aes, now), "bad ticket"},
 		{"an old ticket", clientWithTicket(t, keys, service, aes, now.Add(-2*time.Hour)), "expired"},
 		{"a ticket of the future", clientWithTicket(t, keys, service, aes, now.Add(time.Hour)), "not yet valid"},
@@ -278,7 +278,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		want  string // part of the expected error; "" if authentication succeeds
 	}{
 		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "a replay"}, {"overheard at the clients' port", overheard, "a replay"},
-		{"another service of the keytab", ticket("other/localhost"), "this server is zookeeper/localhost"}, {"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},
+		{"another service of the keytab", ticket("other/localhost"), "principal is zookeeper/localhost"}, {"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},
 	} {
 		user, _, err := s.Negotiate(c.token)
 		if c.want == "" && (err != nil || user != "alice") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
