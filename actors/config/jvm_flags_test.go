@@ -60,7 +60,7 @@ export SERVER_JVMFLAGS="${HEAP} \
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.enforce.auth.enabled: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "no effect", env: map[string]string{"JVMFLAGS": "-Dzookeeper.nonsense=1 -Dzookeeper.preAllocSize=1 -Dlog4j.debug -DskipACL=yes"},
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.nonsense: unknown key, ignored\n" +
-				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: it tunes a file format that Troupe does not use\n" +
+				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
 				"warning: JVMFLAGS in the environment: -Dlog4j.debug: ignored: it is for the JVM\n" +
 				"warning: JVMFLAGS in the environment: -DskipACL: ignored: Apache ZooKeeper reads -Dzookeeper.skipACL only\n"},
 		{name: "dashes and quotes of a word processor", env: map[string]string{"JVMFLAGS": "\u2013Dzookeeper.enforce.auth.enabled=true"},

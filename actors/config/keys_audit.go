@@ -42,10 +42,10 @@ func logDir(p *parser, e entry) {
 func auditKeys(c *Config) []Key {
 	return []Key{
 		supported("audit.enable", "false", "whether changes are written to an audit log, with the user who made them", boolean(&c.Secure.Audit.Enabled)),
-		supported("audit.complete", "false", "what happens while the audit log cannot be written: true blocks the server, false drops events",
+		supported("audit.complete", "false", "whether the server stops answering clients while it cannot write the audit log; with false, it keeps serving and drops the audit events",
 			boolean(&c.Secure.Audit.Complete)),
 		supported("auditlog.file", auditName, "the file name or path of the audit log", auditFile),
-		supported("log.dir", "", "the directory of the audit log; by default that of the server's log, $ZOO_LOG_DIR or dataDir", logDir),
-		ignored("audit.impl.class", "there is only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
+		supported("log.dir", "", "the directory of the audit log. The default is the directory of the server's log file; without a log file it is $ZOO_LOG_DIR if that is set, and otherwise dataDir", logDir),
+		ignored("audit.impl.class", "Troupe has only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
 	}
 }

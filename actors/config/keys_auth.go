@@ -41,7 +41,7 @@ func (l *Login) SASL() bool { return l.Users != nil || l.Kerberos != nil }
 // Reasons shown in the warnings about ignored SASL and Kerberos keys.
 const (
 	quorumNotSASL = "servers authenticate each other with a quorum secret or certificates, not with SASL"
-	ownKerberos   = "Kerberos does not need Java's settings and commands"
+	ownKerberos   = "Troupe has its own Kerberos implementation, which needs neither Java's settings nor external commands"
 )
 
 // HasACLScheme reports whether ACLs may use an authentication scheme.
@@ -79,21 +79,20 @@ func authKeys(c *Config) []Key {
 	l := &c.Secure.Login
 	checked := func(p *parser, e entry) { p.boolean(e) }
 	list := []Key{
-		supported(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos key",
+		supported(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos principal and keytab",
 			func(p *parser, e entry) { p.path(e) }),
-		supported(sectionKey, serverSection, "the section of the JAAS file that is used", func(*parser, entry) {}).requires(needJAAS),
+		supported(sectionKey, serverSection, "the name of the JAAS file's section that the server reads", func(*parser, entry) {}).requires(needJAAS),
 		supported(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
-		supported(oldSuperDigestKey, "", "a second hash that is accepted besides DigestAuthenticationProvider.superDigest, while the password is rotated",
+		supported(oldSuperDigestKey, "", "the previous superuser digest, which is accepted in addition to DigestAuthenticationProvider.superDigest while you rotate the password",
 			func(_ *parser, e entry) { l.OldSuperDigest = e.value }).requires(needDigest),
 		supported("superUser", "", "a SASL user with all permissions", superUser),
-		supported("superUser.*", "", "additional SASL super users, one per line", superUser),
+		supported("superUser.*", "", "additional SASL super users, one per key, as in `superUser.1=alice`", superUser),
 		supported("allowSaslFailedClients", "false", "whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolean(&l.AllowFailed)),
-		supported("fips-mode", "false", "true disables DIGEST-MD5", checked),
+		supported("fips-mode", "false", "whether the SASL mechanism DIGEST-MD5 is forbidden", checked),
 		supported(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
 		supported(enforceKey, "false", "whether clients must authenticate with one of enforce.auth.schemes before any other request", checked),
-		supported(requiredKey, "", "the schemes that enforce.auth.enabled accepts, comma-separated: digest, sasl, x509, ip", func(*parser, entry) {}).requires(needEnforce),
-		supported("authProvider*", "", "a class of Apache ZooKeeper for an ACL scheme: SASLAuthenticationProvider, X509AuthenticationProvider, "+
-			"EnsembleAuthenticationProvider; others are refused", authProvider),
+		supported(requiredKey, "", "the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip", func(*parser, entry) {}).requires(needEnforce),
+		supported("authProvider*", "", "enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),
 		supported("kerberos.removeHostFromPrincipal", "false", "whether the host is removed from a Kerberos principal: service rather than service/host", checked),
 		supported("kerberos.removeRealmFromPrincipal", "false", "whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
 		supported(rulesKey, "DEFAULT", "rules that map Kerberos principals to SASL user names", authToLocal),
@@ -101,8 +100,7 @@ func authKeys(c *Config) []Key {
 		supported(krbRealmKey, "", "the default Kerberos realm; it overrides the one in krb5.conf", func(*parser, entry) {}),
 	}
 	for _, name := range []string{"enableSasl", "learnerRequireSasl", "serverRequireSasl"} {
-		list = append(list, supported("quorum.auth."+name, "false", "requires a quorum secret or quorum TLS, which replace SASL between servers: "+
-			"quorumSecretFile or sslQuorum", checked))
+		list = append(list, supported("quorum.auth."+name, "false", "Troupe does not use SASL between servers. With true, an ensemble member starts only if a quorum secret (quorumSecretFile) or quorum TLS (sslQuorum) is configured instead", checked))
 	}
 	return list
 }

@@ -17,31 +17,31 @@ func basicKeys(c *Config) []Key {
 	return []Key{
 		supported("dataDir", "", "the directory of the snapshot and the myid file", directory(&c.DataDir)),
 		supported("dataLogDir", "", "the directory of the transaction log, if it is not dataDir", directory(&c.DataLogDir)),
-		supported("datadir.autocreate", "true", "whether missing data directories are created; false prevents a start on an unmounted disk",
+		supported("datadir.autocreate", "true", "whether missing data directories are created at startup; set it to false so that the server does not start empty when its data volume is not mounted",
 			boolean(&c.DataDirAutocreate)),
-		supported("clientPort", "", "the client port", number(&c.ClientPort, 0, 65535, "a port")),
-		supported("clientPortAddress", "", "the address of the client port; by default all interfaces",
+		supported("clientPort", "", "the port for client connections without TLS, usually 2181", number(&c.ClientPort, 0, 65535, "a port")),
+		supported("clientPortAddress", "", "the address on which the client port listens; by default all interfaces",
 			address(&c.ClientAddress)),
 		supported("clientTcpKeepAlive", "false", "whether client connections use TCP keepalive", boolean(&c.TCPKeepAlive)),
 		supported("tickTime", "3000", "the length of a tick in milliseconds, the unit of initLimit, syncLimit and the default session timeouts", millis(&c.TickTime, 1, maxTick, "the length of a tick")),
-		supported("minSessionTimeout", "-1", "the minimum session timeout, in milliseconds; -1 for 2 ticks",
+		supported("minSessionTimeout", "-1", "the minimum session timeout, in milliseconds; -1 means 2 × tickTime",
 			sessionTimeout(&c.MinSessionTimeout)),
-		supported("maxSessionTimeout", "-1", "the maximum session timeout, in milliseconds; -1 for 20 ticks",
+		supported("maxSessionTimeout", "-1", "the maximum session timeout, in milliseconds; -1 means 20 × tickTime",
 			sessionTimeout(&c.MaxSessionTimeout)),
 		supported(fourLetterWordsKey, strings.Join(slices.Sorted(maps.Keys(defaultWords())), ","),
-			"the four-letter words that are answered, or * for all; srvr is always answered", fourLetterWords),
+			"the enabled four-letter words, comma-separated, or * for all; srvr is always enabled", fourLetterWords),
 	}
 }
 
 func limitKeys(c *Config) []Key {
 	const connections, requests = "a number of connections", "a number of requests"
 	return []Key{
-		supported("maxClientCnxns", "60", "the maximum number of connections per IP address; 0 for no limit", unlimited(&c.MaxClientCnxns, connections)),
-		supported("maxCnxns", "0", "the maximum number of client connections; 0 for no limit", unlimited(&c.MaxCnxns, connections)),
+		supported("maxClientCnxns", "60", "the maximum number of client connections from one IP address to this server; 0 for no limit", unlimited(&c.MaxClientCnxns, connections)),
+		supported("maxCnxns", "0", "the maximum total number of client connections to this server; 0 for no limit", unlimited(&c.MaxCnxns, connections)),
 		{Name: "clientPortListenBacklog", Default: "-1", KeySupport: Ignored, Description: systemBacklog, rule: listenBacklog},
-		supported("nio.sessionlessCnxnTimeout", "10000", "how long a connection may exist without a session, in milliseconds",
+		supported("nio.sessionlessCnxnTimeout", "10000", "how long a new connection may take to establish a session before the server closes it, in milliseconds",
 			millis(&c.SessionlessTimeout, 1, math.MaxInt32, "a time")),
-		supported("globalOutstandingLimit", "1000", "how many reads, and how many writes, may be in flight on this server",
+		supported("globalOutstandingLimit", "1000", "the maximum number of outstanding requests on this server; the limit applies to reads and to writes separately",
 			number(&c.GlobalOutstandingLimit, 1, math.MaxInt32, requests)),
 		supported("jute.maxbuffer", "1048575", "the maximum size of a request, in bytes",
 			number(&c.JuteMaxBuffer, 1, math.MaxInt32, "a size in bytes")),
@@ -52,38 +52,37 @@ func treeKeys(c *Config) []Key {
 	const most = math.MaxInt32
 	return []Key{
 		supported("extendedTypesEnabled", "true", "whether TTL znodes are enabled", boolean(&c.ExtendedTypes)),
-		supported("enforceQuota", "false", "whether a write that exceeds a quota is refused, rather than logged", boolean(&c.EnforceQuota)),
-		supported("znode.container.checkIntervalMs", "60000", "the interval between checks for empty containers and expired TTL znodes, in milliseconds",
+		supported("enforceQuota", "false", "whether a write that exceeds a quota is refused; with false, it is only logged", boolean(&c.EnforceQuota)),
+		supported("znode.container.checkIntervalMs", "60000", "the interval between checks for empty container znodes and expired TTL znodes, in milliseconds",
 			millis(&c.ContainerCheckInterval, 1, most, "a time")),
-		supported("znode.container.maxPerMinute", "10000", "the maximum number of containers removed per minute",
+		supported("znode.container.maxPerMinute", "10000", "the maximum number of container znodes deleted per minute",
 			number(&c.ContainerMaxPerMinute, 1, most, "a number of nodes")),
 		supported("znode.container.maxNeverUsedIntervalMs", "300000",
-			"the time in milliseconds after which a container that never had a child is removed, counted at the earliest from Troupe's first start on the data; 0 for never",
+			"how long a container znode that has never had a child is kept before it is deleted, in milliseconds; 0 keeps it forever. Time before Troupe's first start on the data does not count",
 			millis(&c.ContainerMaxNeverUsedInterval, 0, most, "a time")),
 	}
 }
 
 func accessKeys(c *Config) []Key {
 	return append(append(authKeys(c), auditKeys(c)...),
-		supported("sessionPasswords", "random", "how session passwords are made: random, or zookeeper to derive them as Apache ZooKeeper does, so that sessions survive a rollback to it", sessionPasswords),
+		supported("sessionPasswords", "random", "how session passwords are generated: random or zookeeper. With zookeeper, they are derived from the session id as in Apache ZooKeeper, so that sessions survive a rollback to ZooKeeper", sessionPasswords),
 		supported("skipACL", "no", "yes disables all ACL checks", yesNo(&c.SkipACL, "yes")),
-		supported("ensembleAuthName", "", "the names of this ensemble, comma-separated; a client that asks for another name is rejected", ensembleAuthName),
+		supported("ensembleAuthName", "", "the names of this ensemble, comma-separated; a client that gives a different name with the authentication scheme `ensemble` is rejected", ensembleAuthName),
 		supported("DigestAuthenticationProvider.enabled", "true", "whether the digest authentication scheme is enabled",
 			func(p *parser, e entry) { c.Secure.Login.NoDigest = isFalse(p, e) }),
-		supported("DigestAuthenticationProvider.superDigest", "", "the superuser's digest: super: followed by the base64 hash of super:password",
+		supported("DigestAuthenticationProvider.superDigest", "", "the superuser's credentials for the digest scheme, as `super:HASH`, where HASH is the base64-encoded hash of `super:PASSWORD`",
 			superDigest).requires(needDigest),
-		supported("DigestAuthenticationProvider.digestAlg", SHA1, "the hash of passwords: "+SHA1+", "+SHA256+" or "+SHA3256, digestAlg))
+		supported("DigestAuthenticationProvider.digestAlg", SHA1, "the hash algorithm for passwords of the digest scheme: "+SHA1+", "+SHA256+" or "+SHA3256, digestAlg))
 }
 
 func diskKeys(c *Config) []Key {
 	return []Key{
 		supported("forceSync", "yes", "whether writes are fsynced before they are acknowledged; with no, a power failure can lose acknowledged writes", yesNo(&c.ForceSync, "no")),
-		supported("snapCount", "100000", "the number of log records after which a checkpoint is written", number(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
-		supported("autoRepair.enabled", "true", "whether a member with damaged files quarantines them and copies the data from its peers, once a healthy quorum confirms that it does not need them; "+
-			"with false, it exits", boolean(&c.AutoRepair)),
+		supported("snapCount", "100000", "the number of transactions between checkpoints, which update the snapshot on disk", number(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
+		supported("autoRepair.enabled", "true", "whether a member repairs corrupt data files automatically: once a healthy quorum confirms that it does not need the member's data, the member quarantines its files and copies the data from its peers. With false, the member exits instead", boolean(&c.AutoRepair)),
 		supported("scrub.interval", "3600000", "the interval in milliseconds between background scrubs, which verify all checksums on disk; 0 disables them", millis(&c.ScrubInterval, 0, math.MaxInt32, "a time")),
-		{Name: "autopurge.snapRetainCount", Default: "3", KeySupport: Ignored, Description: "there is only one snapshot, which is updated in place", rule: snapRetainCount},
-		{Name: "autopurge.purgeInterval", KeySupport: Ignored, Description: "old transaction logs are always purged", rule: purgeInterval},
+		{Name: "autopurge.snapRetainCount", Default: "3", KeySupport: Ignored, Description: "Troupe keeps only one snapshot, which is updated in place", rule: snapRetainCount},
+		{Name: "autopurge.purgeInterval", KeySupport: Ignored, Description: "old transaction logs are always purged automatically", rule: purgeInterval},
 	}
 }
 
@@ -130,7 +129,7 @@ func superDigest(p *parser, e entry) {
 	p.warnOfSpelling(e)
 }
 
-const systemBacklog = "the operating system's limit applies (net.core.somaxconn)"
+const systemBacklog = "the operating system's limit applies to the listen backlog (net.core.somaxconn)"
 
 func listenBacklog(p *parser, e entry) {
 	number(&p.cfg.ClientPortListenBacklog, -1, math.MaxInt32, "a number of connections")(p, e)

@@ -49,11 +49,11 @@ func discoveryKeys(c *Config) []Key {
 	return []Key{
 		supported(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
 			"A name that begins with `_` is looked up as an SRV record", discoveryNames),
-		supported(sizeKey, "", "the number of servers that bootstrap the ensemble; it has no effect on a running one. 0: this server only joins", number(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
-		supported("ensemble.address", "", "the address that this server advertises to its peers, if it differs from those in ensemble.servers: a host, or host:port", endpoint(&c.Gather.Own, defaultQuorumPort)),
-		supported("ensemble.replaceAfter", "", "the time in milliseconds after which an unreachable voter is replaced by a standby server, if there is one: 600000 by default, 0 for never",
+		supported(sizeKey, "", "the number of servers that bootstrap a new ensemble; changing it does not resize an existing ensemble. With 0, this server never bootstraps an ensemble, and only joins an existing one", number(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
+		supported("ensemble.address", "", "the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers", endpoint(&c.Gather.Own, defaultQuorumPort)),
+		supported("ensemble.replaceAfter", "", "how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. The default is 600000; 0 disables automatic replacement",
 			millis(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
-		supported("ensemble.dns", "", "the DNS server for discovery, as in 127.0.0.1:8600; by default the system's", endpoint(&c.Gather.DNS, 53)),
+		supported("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver", endpoint(&c.Gather.DNS, 53)),
 	}
 }
 

@@ -16,15 +16,15 @@ const (
 
 func fairnessKeys(c *Config) []Key {
 	return []Key{
-		supported("fairness.enabled", "true", "whether clients get equal shares of an overloaded server; false serves requests in order of arrival",
+		supported("fairness.enabled", "true", "whether an overloaded server divides its capacity equally among clients (fair queuing); with false, requests are served in order of arrival",
 			func(p *parser, e entry) {
 				if on, ok := p.boolean(e); ok {
 					c.Fairness.Disabled = !on
 				}
 			}),
-		supported(weightPrefix+"*", "", "the relative share of a client under contention, 1 by default; the key ends in a user, an IP address, a CIDR range, or a star for all others",
+		supported(weightPrefix+"*", "", "a client's weight in fair queuing, 1 by default, as in `fairness.weight.kafka=4`. The last part of the key names the client: a user, an IP address, a CIDR range, or `*` for all other clients",
 			clientRule(&c.Fairness.Weights, weightPrefix, 1, maxWeight, "a weight")),
-		supported(limitPrefix+"*", "", "the rate limit of such a client on this server, in operations per second, where each 4 KiB counts as one more; 0 for no limit",
+		supported(limitPrefix+"*", "", "a client's rate limit on this server, in operations per second; 0 for no limit. Each 4 KiB of a request or reply counts as one extra operation. The last part of the key names the client, as in `fairness.limit.10.1.7.21=2000`",
 			clientRule(&c.Fairness.Limits, limitPrefix, 0, math.MaxInt32, "a number of operations per second")),
 	}
 }

@@ -10,14 +10,14 @@ import (
 const (
 	noProxy      = "the admin server identifies clients by their connection's address, never by a header"
 	noThrottle   = "connections and requests are bounded by maxClientCnxns, maxCnxns and globalOutstandingLimit"
-	javaOnly     = "it tunes the threads and buffers of a Java server"
-	debugOnly    = "it enables a debugging feature that Troupe does not have"
-	ownFiles     = "it tunes a file format that Troupe does not use"
-	ownPeers     = "peers use one connection in each direction, with the timeout peerTimeout"
-	ownSync      = "the leader chooses between log and snapshot synchronization, and limits its cost"
+	javaOnly     = "the setting tunes the threads and buffers of a Java server, and Troupe does not run on a JVM"
+	debugOnly    = "the setting enables a debugging feature that Troupe does not have"
+	ownFiles     = "the setting tunes ZooKeeper's storage, and Troupe has its own file format"
+	ownPeers     = "Troupe has its own protocol between servers, with one connection in each direction; peerTimeout sets its timeout"
+	ownSync      = "the leader decides by itself whether a follower catches up from the log or from a snapshot, and limits the load that this causes"
 	noPing       = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
-	clientOnly   = "it is read by clients, not by servers"
-	readByNobody = "no ZooKeeper server reads it"
+	clientOnly   = "this is a client setting, which servers do not read"
+	readByNobody = "Apache ZooKeeper does not read this setting either"
 )
 
 // ignored returns a Key that has no effect, and causes a warning with the given reason. The optional lower-case values
@@ -42,7 +42,7 @@ var ignoredNames = []struct {
 }{
 	{quorumNotSASL, []string{"quorum.auth.*", "quorum.cnxn.threads.size", "kerberos.canonicalizeHostNames"}},
 	{ownKerberos, []string{"kinit", "requireKerberosConfig", "kerberos.*"}},
-	{"it would let every SASL user act as any user that it names", []string{"letAnySaslUserDoX"}},
+	{"the setting would let any SASL user act as the user that the setting names, which Troupe does not allow", []string{"letAnySaslUserDoX"}},
 	{noThrottle, []string{
 		"connectionMaxTokens", "connectionTokenFillTime", "connectionTokenFillCount", "connectionFreezeTime",
 		"connectionDropIncrease", "connectionDropDecrease", "connectionDecreaseRatio", "connection_throttle_*",
@@ -83,7 +83,7 @@ var ignoredNames = []struct {
 
 func ignoredKeys() []Key {
 	list := []Key{
-		ignored("serverCnxnFactory", "there is only one network implementation", "org.apache.zookeeper.server.nettyservercnxnfactory",
+		ignored("serverCnxnFactory", "Troupe has only one network implementation", "org.apache.zookeeper.server.nettyservercnxnfactory",
 			"org.apache.zookeeper.server.nioservercnxnfactory"),
 		ignored("IPAuthenticationProvider.usexforwardedfor", noProxy, "false"),
 		ignored("jvm.pause.monitor", javaOnly, "false"),
@@ -91,14 +91,14 @@ func ignoredKeys() []Key {
 		ignored("multiAddress.reachabilityCheckEnabled", noPing, "true"),
 		ignored("multiAddress.reachabilityCheckTimeoutMs", noPing, "1000"),
 		ignored("leaderServes", "the leader always serves clients", "yes", "true"),
-		ignored("initialConfig", "the server lines are read from this file at every start"),
-		ignored("syncEnabled", "observers always keep a log", "true"),
-		ignored("observer.syncEnabled", "observers always keep a log", "true"),
+		ignored("initialConfig", "the server.N lines are read from the configuration file at every start"),
+		ignored("syncEnabled", "observers always write a transaction log", "true"),
+		ignored("observer.syncEnabled", "observers always write a transaction log", "true"),
 		ignored("db.autocreate", "a server that has lost its data does not vote until it has caught up", "true", "false"),
 		ignored("snapshot.trust.empty", ownFiles, "false"),
-		ignored("digest.enabled", "the digest of the tree is always computed", "true"),
+		ignored("digest.enabled", "the digest of the data tree is always computed", "true"),
 		ignored("closeSessionTxn.enabled", "closing a session always deletes its ephemeral znodes in the same transaction", "true"),
-		ignored("enableEagerACLCheck", "ACLs are always checked, once, in zxid order", "false"),
+		ignored("enableEagerACLCheck", "ACLs are always checked when a write is applied, in zxid order", "false"),
 		ignored("emulate353TTLNodes", "TTL znodes always use the format of ZooKeeper 3.5.4 and later", "false"),
 	}
 	for _, group := range ignoredNames {

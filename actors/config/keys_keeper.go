@@ -25,8 +25,8 @@ type Keeper struct {
 func keeperKeys(c *Config) []Key {
 	return []Key{
 		supported("keeper.features", "all", "the ClickHouse Keeper extensions that this server announces: all, none, or comma-separated names as in Keeper's feature_flags", keeperFeatures(&c.Keeper.Hidden)),
-		supported("keeper.availabilityZone", "", "this server's availability zone, for ClickHouse servers that prefer their own zone", keeperZone(&c.Keeper.Zone)),
-		supported("keeper.reconfigNeedsACL", "false", "with a Keeper configuration: whether Keeper's `reconfig add` and `remove` need write permission on /zookeeper/config, as ZooKeeper's reconfig does. Keeper lets every client use them", boolean(&c.Keeper.ReconfigNeedsACL)),
+		supported("keeper.availabilityZone", "", "this server's availability zone, which ClickHouse servers can use to prefer a server in their own zone", keeperZone(&c.Keeper.Zone)),
+		supported("keeper.reconfigNeedsACL", "false", "whether the Keeper-style requests `reconfig add` and `reconfig remove` need write permission on /zookeeper/config; with false, any client may send them, as in ClickHouse Keeper. It applies only to a server started from a Keeper configuration file", boolean(&c.Keeper.ReconfigNeedsACL)),
 	}
 }
 

@@ -33,17 +33,17 @@ func (c Config) acceptsJoiners() bool { return c.Reconfig && c.NeverAlone && len
 // serverKeys returns the keys that define the servers.
 func serverKeys() []Key {
 	return []Key{
-		supported("server.*", "", "a member of the ensemble: N is its server id, and the value has its address, ports and role", (*parser).server),
-		supported("dynamicConfigFile", "", "a separate file with the server lines. Each `reconfig` rewrites it, unless this server has left the ensemble or cannot write the file. The membership is also written next to the `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
-		supported("peerType", "participant", "the role in the server's own server line: participant or observer", peerType),
-		supported("standaloneEnabled", "true", "false prevents the start of a server that is not a member; with reconfigEnabled=true, it also lets others join a single server", standaloneEnabled),
+		supported("server.*", "", "one line per member of the ensemble, as in `server.1=zk1:2888:3888`: the key ends in the server id, and the value has the host, the ports and optionally the role", (*parser).server),
+		supported("dynamicConfigFile", "", "a separate file that holds the `server.N` lines. The server rewrites the file after each `reconfig`, provided that the server is still a member and the file is writable. The server also saves the membership next to `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
+		supported("peerType", "participant", "this server's role: participant or observer. If this server's `server.N` line gives a different role, that line takes precedence", peerType),
+		supported("standaloneEnabled", "true", "with false, a server whose id is missing from the `server.N` lines refuses to start. If reconfigEnabled=true is set too, `reconfig` can grow a single server into an ensemble", standaloneEnabled),
 		supported("electionAlg", "3", "the election algorithm; only 3 is supported", electionAlg),
 	}
 }
 
 func reconfigKeys(c *Config) []Key {
 	return append([]Key{
-		supported("reconfigEnabled", "false", "whether clients may add and remove servers while the ensemble runs", boolean(&c.Reconfig)),
+		supported("reconfigEnabled", "false", "whether clients may change the membership of the running ensemble with `reconfig`", boolean(&c.Reconfig)),
 	}, groupKeys(c)...)
 }
 
@@ -91,8 +91,8 @@ func groupKeys(c *Config) []Key {
 		}
 	}
 	return []Key{
-		supported("group*", "", "group.N=1:2:3 puts these servers into one group; more than half of the groups make a quorum", set),
-		supported("weight*", "", "weight.N is the weight of server N in its group, 1 by default; with 0 it never leads", set),
+		supported("group*", "", "defines a group for hierarchical quorums: `group.N=1:2:3` puts servers 1, 2 and 3 into group N. A quorum needs a majority of the groups", set),
+		supported("weight*", "", "`weight.N` is the voting weight of server N in its group, 1 by default; a server with weight 0 never becomes the leader", set),
 	}
 }
 

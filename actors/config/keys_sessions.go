@@ -16,12 +16,11 @@ func (c Config) UsesLocalSessions() bool {
 
 func sessionKeys(c *Config) []Key {
 	return []Key{
-		supported("localSessionsEnabled", "false", "whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores it",
+		supported("localSessionsEnabled", "false", "whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores this key",
 			boolean(&c.LocalSessions)),
-		supported("localSessionsUpgradingEnabled", "false", "whether a local session becomes global when it creates an ephemeral znode, rather than get an error",
+		supported("localSessionsUpgradingEnabled", "false", "whether a local session becomes global when it creates an ephemeral znode; with false, the create request fails",
 			boolean(&c.UpgradeSessions)),
-		supported(linearizableKey, "false", "whether each read on this server waits for a sync, and so sees all writes that were acknowledged before it was sent; "+
-			"it costs a round trip to a quorum", boolean(&c.LinearizableReads)),
+		supported(linearizableKey, "false", "whether reads on this server are linearizable: a read sees every write that was acknowledged before the read was sent. Each read then waits for a round trip to a quorum", boolean(&c.LinearizableReads)),
 	}
 }
 

@@ -33,14 +33,14 @@ type tlsKeys struct {
 func storeKeys(in *storePair, whom string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
-		supported("keyStore.location", "", "the file that has this server's key and certificates: JKS, PKCS12 or PEM", location(key)),
-		supported("keyStore.type", "", "JKS, PKCS12 or PEM; the format is detected from the content", storeType),
+		supported("keyStore.location", "", "the key store: a JKS, PKCS12 or PEM file with this server's private key and certificate chain", location(key)),
+		supported("keyStore.type", "", "the key store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", storeType),
 		supported("keyStore.password", "", "the password of the key store", password(key)),
-		supported("keyStore.passwordPath", "", "a file with the password, which takes precedence over keyStore.password", passwordPath(key)),
-		supported("trustStore.location", "", "the file with the certificates of the CAs that sign for "+whom+": JKS, PKCS12 or PEM", location(trust)),
-		supported("trustStore.type", "", "JKS, PKCS12 or PEM; the format is detected from the content", storeType),
+		supported("keyStore.passwordPath", "", "a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
+		supported("trustStore.location", "", "the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, location(trust)),
+		supported("trustStore.type", "", "the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", storeType),
 		supported("trustStore.password", "", "the password of the trust store", password(trust)),
-		supported("trustStore.passwordPath", "", "a file with the password, which takes precedence over trustStore.password", passwordPath(trust)),
+		supported("trustStore.passwordPath", "", "a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
 	}
 }
 
@@ -82,9 +82,9 @@ func revocationKeys(in *storePair, whom string) []Key {
 	return []Key{
 		supported("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
 			boolean(&in.trust.Revocation.CRL)),
-		supported("ocsp", "false", "whether revocation is checked with the OCSP responder that a certificate names; without an answer, the CRL decides",
+		supported("ocsp", "false", "whether each certificate is checked for revocation with the OCSP responder that it names; if the responder does not answer, the certificate's CRL is checked instead",
 			boolean(&in.trust.Revocation.OCSP)),
-		refused("context.supplier.class", "classes of Java", "ignoring it could admit clients that it is meant to reject"),
+		refused("context.supplier.class", "a custom Java class", "ignoring it could admit clients that it is meant to reject"),
 	}
 }
 

@@ -4,9 +4,9 @@ import "troupe/actors/security/tlsserver"
 
 func httpsKeys(h *httpsLines) []Key {
 	return []Key{
-		supported("admin.portUnification", "false", "whether the admin port accepts both HTTP and HTTPS, with the ssl.quorum stores",
+		supported("admin.portUnification", "false", "whether the admin port accepts both HTTP and HTTPS; HTTPS uses the certificate in ssl.quorum.keyStore.location",
 			boolean(&h.unified)),
-		supported("admin.forceHttps", "false", "whether the admin port accepts only HTTPS, with the ssl.quorum stores",
+		supported("admin.forceHttps", "false", "whether the admin port accepts only HTTPS, using the certificate in ssl.quorum.keyStore.location",
 			boolean(&h.only)),
 		supported("admin.needClientAuth", "false", "whether HTTPS clients of the admin server must present a certificate that ssl.quorum.trustStore trusts",
 			boolean(&h.needCert)),

@@ -25,8 +25,8 @@ const (
 // altNameKeys returns the keys that select which certificate name identifies a client in ACLs.
 func altNameKeys(name *tlsserver.AltName) []Key {
 	return []Key{
-		supported(altTypeKey, "SDN", "which name in a client's certificate identifies it in ACLs: SDN, its subject, or SAN, an alternative name", altType),
-		supported(altKindKey, "", "the type of that alternative name: 1 e-mail address, 2 DNS name, 4 directory name, 6 URI, 7 IP address, 8 object identifier",
+		supported(altTypeKey, "SDN", "the part of a client's certificate that identifies the client in ACLs: SDN (the subject's distinguished name) or SAN (a subject alternative name)", altType),
+		supported(altKindKey, "", "with clientCertIdType=SAN, the type of subject alternative name to use: 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)",
 			func(p *parser, e entry) {
 				v, ok := p.number(e, 0, 8, "the number of a SAN type")
 				if _, known := altKinds[v]; ok && !known {
@@ -34,11 +34,11 @@ func altNameKeys(name *tlsserver.AltName) []Key {
 				}
 				name.Kind = v
 			}).requires(needAltName),
-		supported(altMatchKey, ".*", "a regular expression that matches exactly one alternative name of that type",
+		supported(altMatchKey, ".*", "with clientCertIdType=SAN, a regular expression that selects the subject alternative name to use; exactly one name of the type clientCertIdSanMatchType must match",
 			func(p *parser, e entry) { name.Match = p.javaPattern(e) }).requires(needAltName),
-		supported(altExtractKey, ".*", "a regular expression that extracts the identity from that name",
+		supported(altExtractKey, ".*", "with clientCertIdType=SAN, a regular expression that extracts the client's identity from the selected subject alternative name",
 			func(p *parser, e entry) { name.Extract = p.javaPattern(e) }).requires(needAltName),
-		supported(altGroupKey, "0", "the capture group of that expression that is the identity; 0 is the whole match",
+		supported(altGroupKey, "0", "the number of the capture group in clientCertIdSanExtractRegex that contains the client's identity; 0 means the whole match",
 			func(p *parser, e entry) { name.Group, _ = p.number(e, 0, 100, "the number of a capture group") }).requires(needAltName),
 	}
 }

@@ -7,9 +7,9 @@ const quorumPrefix = "ssl.quorum."
 func quorumTLSKeys(t *tlsKeys) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,
-		supported("hostnameVerification", "true", "whether a peer's certificate must be valid for the host in its server line, or for its IP address", hostnameVerification),
-		ignored("clientHostnameVerification", "hostnameVerification covers both sides", "true"),
-		supported("allowReverseDnsLookup", "true", "whether a certificate may instead match the reverse DNS name of the address",
+		supported("hostnameVerification", "true", "whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
+		ignored("clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections", "true"),
+		supported("allowReverseDnsLookup", "true", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
 			func(p *parser, e entry) { p.tls.noReverse = isFalse(p, e) }),
 		ignored("clientAuth", "every server must present a certificate", "need"),
 		ignored("protocol", onlyTLS13, "tlsv1.3"),

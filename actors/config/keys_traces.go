@@ -13,8 +13,8 @@ type Traces struct {
 
 func traceKeys(c *Config) []Key {
 	return []Key{
-		supported("traces.endpoint", "", "the URL of an OpenTelemetry collector, as http://127.0.0.1:4318, which gets traces of slow requests and of a random sample", traceEndpoint),
-		supported("traces.oneOf", "1000", "the sampling rate: one in this many requests is traced", number(&c.Traces.OneOf, 1, math.MaxInt32, "a number of requests")),
+		supported("traces.endpoint", "", "the URL of an OpenTelemetry collector, such as http://127.0.0.1:4318; the server sends it traces of slow requests and of a random sample of other requests", traceEndpoint),
+		supported("traces.oneOf", "1000", "the trace sampling rate: with N, one in N requests is traced", number(&c.Traces.OneOf, 1, math.MaxInt32, "a number of requests")),
 	}
 }
 

@@ -123,7 +123,7 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"clientPortAddress=[fe80::1]", "ClientAddress: fe80::1\n"},
 		{"clientPortAddress=::1", "ClientAddress: ::1\n"},
 		{"clientPortListenBacklog=1024", "ClientPortListenBacklog: 1024\nwarning: zoo.cfg:3: clientPortListenBacklog: ignored: " +
-			"the operating system's limit applies (net.core.somaxconn)\n"},
+			"the operating system's limit applies to the listen backlog (net.core.somaxconn)\n"},
 		{"zookeeper.skipACL=yes", "SkipACL: true\nwarning: zoo.cfg:3: zookeeper.skipACL: taken as skipACL; " +
 			"Apache ZooKeeper reads only that key from a file, and would have ignored this one\n"},
 		{"clientTcpKeepAlive=true", "TCPKeepAlive: true\n"},

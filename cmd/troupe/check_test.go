@@ -34,9 +34,9 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 		{"fine", []string{"dataDir=" + dir + "/new/data", "clientPort=2181"}, 0, ""},
 		{"fine, with data", []string{"dataDir=" + used, "clientPort=2181"}, 0, ""},
 		{"warnings", []string{"dataDir=" + dir + "/new/data", "clientPort=2181", "preAllocSize=1"}, 0,
-			"warning: @:3: preAllocSize: ignored: it tunes a file format that Troupe does not use\n"},
+			"warning: @:3: preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n"},
 		{"a warning and an error", []string{"dataDir=" + dir, "clientPort=x", "preAllocSize=1"}, 1,
-			"warning: @:3: preAllocSize: ignored: it tunes a file format that Troupe does not use\n" +
+			"warning: @:3: preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
 				"troupe: @:2: clientPort=x: want a port, from 0 to 65535\n"},
 		{"a dataDir below a file", []string{"dataDir=" + plain + "/data", "clientPort=2181"}, 1,
 			"troupe: @:1: dataDir=" + plain + "/data: want a directory, but this path or one of its parents is a file\n"},

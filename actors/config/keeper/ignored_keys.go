@@ -38,7 +38,7 @@ var ignoredKeys = []ignoredKeyGroup{
 	{SeverityWarning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
 	{SeverityWarning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
 	{SeverityWarning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
-	{SeverityWarning, "the digest of the tree is always computed", keeperServer + "digest_enabled", yes},
+	{SeverityWarning, "the digest of the data tree is always computed", keeperServer + "digest_enabled", yes},
 	{SeverityWarning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
 	{SeverityWarning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", no},
 	{SeverityWarning, "all metrics are always exported to Prometheus", "prometheus.*", yes},
