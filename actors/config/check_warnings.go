@@ -58,13 +58,13 @@ func (p *parser) warnOfAdminAuthChanges(c *Config) {
 		if !there {
 			e = entry{key: key, file: p.file}
 		}
-		p.warn(e, "admin commands that export, restore or control the server also require authentication: see 'troupe help access-control'")
+		p.warn(e, "because of this setting, admin commands that export data, restore data or control the server also require authentication: see 'troupe help access-control'")
 	}
 	if !c.Admin.Snapshot {
-		p.warn(p.entries["admin.snapshot.enabled"], "also disables the commands transactions and znode, the console's znode browser, troupe backup and, unless admin.restore.enabled=true, restore")
+		p.warn(p.entries["admin.snapshot.enabled"], "this setting also disables the admin commands transactions and znode, the console's znode browser, troupe backup and, unless admin.restore.enabled=true, restore")
 	}
 	if e, ok := p.entries[fourLetterWordsKey]; ok && !c.AllowsAnonymousStatsReset() {
-		p.warn(e, "the admin server resets counters only for authenticated users, unless this list has srst, crst and stmk")
+		p.warn(e, "only authenticated users can reset statistics through the admin server; to let anybody do so, add srst, crst and stmk to this whitelist")
 	}
 }
 
@@ -75,6 +75,6 @@ func (p *parser) warnOfKeeperACLChanges(c *Config) {
 		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
 	}
 	if e := p.entries[fourLetterWordsKey]; e.line != 0 && e.value != "*" && c.Admin.Enabled {
-		p.warn(e, "also applies over HTTP: /api/v1/commands answers 403 for four-letter words that are not in this list")
+		p.warn(e, "this allow list also applies over HTTP: /api/v1/commands returns 403 for four-letter words that are not listed")
 	}
 }

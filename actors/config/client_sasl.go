@@ -74,7 +74,7 @@ func clientLogin(path string, java map[string]string) (SASLClientFactory, error)
 	section := sections[cmp.Or(name, "Client")]
 	switch {
 	case len(section) == 0 && named:
-		return nil, fmt.Errorf("the file has no section %q", name)
+		return nil, fmt.Errorf("the JAAS file has no section %q", name)
 	case len(section) == 0:
 		return nil, nil
 	}

@@ -50,7 +50,7 @@ Keytab { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; }
 		{"zookeeper.sasl.client", "false", "no login"},
 		{"java.security.auth.login.config", "", "no login"},
 		{"java.security.auth.login.config", filepath.Join(dir, "none"), "no such file"},
-		{"zookeeper.sasl.clientconfig", "Client2", `the file has no section "Client2"`},
+		{"zookeeper.sasl.clientconfig", "Client2", `the JAAS file has no section "Client2"`},
 		{"zookeeper.sasl.clientconfig", "Empty", "line 2: no username"},
 		{"zookeeper.sasl.clientconfig", "Kafka", "line 3: unknown login module PlainLoginModule"},
 		{"zookeeper.sasl.clientconfig", "Keytab", "line 4: useKeyTab=true requires keyTab and principal"},

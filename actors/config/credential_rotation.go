@@ -191,7 +191,7 @@ func (p *parser) readAcceptedSecrets() {
 		p.bad(e, err.Error())
 		return
 	case len(p.secrets) == 0:
-		p.warn(e, "has no effect without quorumSecretFile")
+		p.warn(e, "this key has no effect without quorumSecretFile")
 		return
 	case whole == "":
 		return

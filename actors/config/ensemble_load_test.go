@@ -28,12 +28,12 @@ func load(t *testing.T, files map[string]string) (c Config, warnings, problems s
 }
 
 func TestLoad_MyIDMustMatchAServerLine(t *testing.T) {
-	const want = "write this server's id, the N of its server.N line, into it, one of 1, 2, 3"
+	const want = "write this server's id (the N of its server.N line) into the file; the listed ids are 1, 2, 3"
 	for myid, problem := range map[string]string{
 		"2\n": "",
 		"":    "@/data/myid: myid: there is no such file; " + want + "; if dataDir had data before, check that its volume is mounted",
-		"two": "@/data/myid:1: myid=two: want this server's id, and nothing else; " + want,
-		" \n": `@/data/myid:1: myid="": want this server's id, and nothing else; ` + want,
+		"two": "@/data/myid:1: myid=two: the myid file must contain only this server's numeric id; " + want,
+		" \n": `@/data/myid:1: myid="": the myid file must contain only this server's numeric id; ` + want,
 		"7":   "@/data/myid:1: myid=7: there is no line server.7; " + want,
 	} {
 		files := map[string]string{"zoo.cfg": threeServers}
@@ -154,11 +154,11 @@ func TestLoad_QuorumSecretSourcesMustAgree(t *testing.T) {
 		{name: "no file", lines: "quorumSecretFile=@/secret",
 			problem: "@/zoo.cfg:7: quorumSecretFile=@/secret: open @/secret: no such file or directory"},
 		{name: "short file", lines: "quorumSecretFile=@/secret", file: "0123456789abcde\n",
-			problem: "@/zoo.cfg:7: quorumSecretFile: the secret has 15 bytes; want 16 or more, such as 'openssl rand -hex 32' gives"},
+			problem: "@/zoo.cfg:7: quorumSecretFile: the secret has 15 bytes; want 16 or more, such as the output of 'openssl rand -hex 32'"},
 		{name: "empty environment", environment: "-",
-			problem: "environment: TROUPE_QUORUM_SECRET: the secret has 1 bytes; want 16 or more, such as 'openssl rand -hex 32' gives"},
+			problem: "environment: TROUPE_QUORUM_SECRET: the secret has 1 bytes; want 16 or more, such as the output of 'openssl rand -hex 32'"},
 		{name: "not a secret", lines: "quorumSecretFile=@/secret", file: strings.Repeat("x", 4<<10+1),
-			problem: "@/zoo.cfg:7: quorumSecretFile=@/secret: more than 4096 bytes: not a secret"},
+			problem: "@/zoo.cfg:7: quorumSecretFile=@/secret: the file is too large for a secret or password: the limit is 4096 bytes"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.environment != "" {

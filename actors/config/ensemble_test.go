@@ -145,9 +145,9 @@ func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 		t.Errorf("line = %s, %v; want the addresses sorted by host", s.Line(), err)
 	}
 	for what, text := range map[string]string{
-		"need multiAddress.enabled=true": lines,
-		"server.1 has the same address":  "multiAddress.enabled=true\n" + strings.Replace(lines, "c:2888", "c:2887:1|a:2889", 1),
-		"different roles":                "multiAddress.enabled=true\n" + strings.Replace(lines, "b:2888:3888", "b:2888:3888:observer", 1),
+		"only with multiAddress.enabled=true": lines,
+		"server.1 has the same address":       "multiAddress.enabled=true\n" + strings.Replace(lines, "c:2888", "c:2887:1|a:2889", 1),
+		"different roles":                     "multiAddress.enabled=true\n" + strings.Replace(lines, "b:2888:3888", "b:2888:3888:observer", 1),
 	} {
 		if _, _, err := Parse(strings.NewReader(sample+text), "zoo.cfg"); err == nil || !strings.Contains(err.Error(), what) {
 			t.Errorf("want an error with %q, got %v", what, err)

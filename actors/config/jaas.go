@@ -49,10 +49,10 @@ func (p *parser) readJAAS(e entry) {
 	section, there := sections[name]
 	switch {
 	case !there && named:
-		p.bad(e, "there is no such section in "+p.entries[jaasKey].value)
+		p.bad(e, "there is no such section in the JAAS file "+p.entries[jaasKey].value)
 		return
 	case !there:
-		p.warn(e, "there is no section "+serverSection+" in it: no client can authenticate with SASL")
+		p.warn(e, "the JAAS file has no section named "+serverSection+", so no client can authenticate with SASL")
 		return
 	}
 	for _, m := range section {
@@ -110,7 +110,7 @@ func (p *parser) takeUsers(e entry, m jaas.Module) {
 			into = l.OldPasswords
 		}
 		if user == "" || m.Options[name] == "" {
-			p.bad(e, fmt.Sprintf("line %d: %s without a name or a password", m.Line, properties.TruncateAndEscape(name)))
+			p.bad(e, fmt.Sprintf("line %d: the option %s lacks a user name or a password", m.Line, properties.TruncateAndEscape(name)))
 		}
 		if _, earlier := into[user]; earlier || slices.Contains(m.DuplicateOptions, name) {
 			p.warn(e, fmt.Sprintf("line %d: %s is set more than once, and only the last password works; to accept two, write the other one as %s",
@@ -128,11 +128,11 @@ func (p *parser) checkMechanism(e entry) {
 	switch {
 	case l.Kerberos != nil:
 		if len(l.Users) > 0 {
-			p.warn(e, "its DIGEST-MD5 users cannot authenticate, because the section also has a Kerberos module, and a server offers only one mechanism")
+			p.warn(e, "the DIGEST-MD5 users in the JAAS file cannot authenticate: their section also has a Kerberos login module, and a server offers only one SASL mechanism")
 		}
 		l.Users = nil
 	case fips && l.Users != nil:
-		p.bad(p.entries["fips-mode"], "it forbids DIGEST-MD5, and "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
+		p.bad(p.entries["fips-mode"], "FIPS mode forbids DIGEST-MD5, but "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
 	case l.Users != nil && given && super.value != "":
 		l.Users["super"] = sasl.Password(super.value)
 	}
@@ -142,7 +142,7 @@ func (p *parser) checkMechanism(e entry) {
 		}
 	}
 	if l.Users != nil && len(l.Users) == 0 {
-		p.warn(e, "its section defines no user (user_NAME=\"PASSWORD\"), so no client can authenticate with SASL")
+		p.warn(e, "the JAAS file's server section defines no user (user_NAME=\"PASSWORD\"), so no client can authenticate with SASL")
 	}
 }
 

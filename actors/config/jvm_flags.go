@@ -134,13 +134,13 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 			p.warn(e, "ignored: "+position{winner.file, winner.line}.String()+" sets it, too")
 		case strings.HasPrefix(e.key, "-Dzookeeper."), e.key == "-D"+systemProperty(e.name), isKnown && strings.HasPrefix(e.key, "-Djava.security."):
 			if f.sharedVariable != "" {
-				p.warn(e, "this flag is applied, as for a server started by Kafka's scripts: unset "+f.sharedVariable+" if it is not meant for this server")
+				p.warn(e, "this flag from the environment is applied, as it would be to a ZooKeeper started by Kafka's scripts: unset "+f.sharedVariable+" if the flag is not meant for this server")
 			}
 			p.take(e, p.ruleFor(e.name))
 		case isKnown && !strings.HasSuffix(known.Name, "*"):
-			p.warn(e, "ignored: Apache ZooKeeper reads -D"+systemProperty(e.name)+" only")
+			p.warn(e, "ignored: as in Apache ZooKeeper, this flag must be written as -D"+systemProperty(e.name))
 		default:
-			p.warn(e, "ignored: it is for the JVM")
+			p.warn(e, "ignored: this flag is meant for a JVM, and Troupe does not run on one")
 		}
 	}
 	slices.Reverse(p.warnings[warnings:])

@@ -24,10 +24,10 @@ func TestLoad_AppliesJVMFlagsLikeApache(t *testing.T) {
 		{name: "JVMFLAGS come later", env: map[string]string{"SERVER_JVMFLAGS": "-Dzookeeper.snapCount=5", "JVMFLAGS": "-Dzookeeper.snapCount=6"},
 			want: "SnapCount: 6\nwarning: SERVER_JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: JVMFLAGS in the environment sets it, too\n"},
 		{name: "the arguments of Kafka's script", env: map[string]string{"EXTRA_ARGS": "-name zookeeper -loggc -Dzookeeper.snapCount=5"},
-			want: "SnapCount: 5\nwarning: EXTRA_ARGS in the environment: -Dzookeeper.snapCount: this flag is applied, as for a server started by Kafka's scripts: unset EXTRA_ARGS if it is not meant for this server\n"},
+			want: "SnapCount: 5\nwarning: EXTRA_ARGS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, as it would be to a ZooKeeper started by Kafka's scripts: unset EXTRA_ARGS if the flag is not meant for this server\n"},
 		{name: "those of Kafka's scripts", env: map[string]string{"KAFKA_OPTS": "-Dzookeeper.snapCount=5 -Dkafka.logs.dir=/x", "JAVA_TOOL_OPTIONS": "-Dzookeeper.snapCount=6"},
 			want: "SnapCount: 5\nwarning: JAVA_TOOL_OPTIONS in the environment: -Dzookeeper.snapCount: ignored: KAFKA_OPTS in the environment sets it, too\n" +
-				"warning: KAFKA_OPTS in the environment: -Dzookeeper.snapCount: this flag is applied, as for a server started by Kafka's scripts: unset KAFKA_OPTS if it is not meant for this server\n"},
+				"warning: KAFKA_OPTS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, as it would be to a ZooKeeper started by Kafka's scripts: unset KAFKA_OPTS if the flag is not meant for this server\n"},
 		{name: "the file wins", env: map[string]string{"JVMFLAGS": "-Dzookeeper.snapCount=5 -Dzookeeper.maxCnxns=7"}, cfg: "snapCount=100000\nmaxCnxns=7\n",
 			want: "MaxCnxns: 7\nwarning: JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "java.env behind zookeeper-env.sh", files: map[string]string{
@@ -61,8 +61,8 @@ export SERVER_JVMFLAGS="${HEAP} \
 		{name: "no effect", env: map[string]string{"JVMFLAGS": "-Dzookeeper.nonsense=1 -Dzookeeper.preAllocSize=1 -Dlog4j.debug -DskipACL=yes"},
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.nonsense: unknown key, ignored\n" +
 				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
-				"warning: JVMFLAGS in the environment: -Dlog4j.debug: ignored: it is for the JVM\n" +
-				"warning: JVMFLAGS in the environment: -DskipACL: ignored: Apache ZooKeeper reads -Dzookeeper.skipACL only\n"},
+				"warning: JVMFLAGS in the environment: -Dlog4j.debug: ignored: this flag is meant for a JVM, and Troupe does not run on one\n" +
+				"warning: JVMFLAGS in the environment: -DskipACL: ignored: as in Apache ZooKeeper, this flag must be written as -Dzookeeper.skipACL\n"},
 		{name: "dashes and quotes of a word processor", env: map[string]string{"JVMFLAGS": "\u2013Dzookeeper.enforce.auth.enabled=true"},
 			problems: "JVMFLAGS in the environment: \u2013Dzookeeper.enforce.auth.enabled: not a valid Java flag; want -Dzookeeper.NAME=VALUE"},
 		{name: "what gives up a protection", env: map[string]string{"JVMFLAGS": "-Dzookeeper.skipACL=yes"}, want: "SkipACL: true\n"},

@@ -139,7 +139,7 @@ func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 		{top: "<troupe><readonlymode.enabled>true</readonlymode.enabled></troupe>", server: "<coordination_settings><quorum_reads>1</quorum_reads></coordination_settings>",
 			refused: "quorum_reads=1: troupe.readonlymode.enabled serves reads"},
 		{top: `<listen_host from_env="TEST_NOT_SET"/>`, refused: `listen_host: the environment variable "TEST_NOT_SET" is not set`},
-		{top: "<listen_host/>", refused: `listen_host="": the host is empty`},
+		{top: "<listen_host/>", refused: `listen_host="": the host name in the address is empty`},
 		{server: `<superdigest from_zk="/a"/>`, refused: "superdigest: Troupe does not support from_zk"},
 		{server: `<include incl="more"/>`, refused: `keeper_server.include: incl="more" is not in a file`},
 		{server: "<log_storage_disk>s3</log_storage_disk>", refused: "log_storage_disk: Troupe does not support disks"},

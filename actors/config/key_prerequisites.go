@@ -11,11 +11,11 @@ type prerequisite struct {
 }
 
 var (
-	needClientTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect with secureClientPort or client.portUnification=true only",
+	needClientTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect only with secureClientPort or client.portUnification=true",
 		met: func(p *parser) bool { return p.tls.secure.TLSEnabled() }}
-	needQuorumTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect in an ensemble with sslQuorum=true only",
+	needQuorumTLS = &prerequisite{defersParsing: true, warning: "ignored: it takes effect only in an ensemble with sslQuorum=true",
 		met: func(p *parser) bool { return p.sslQuorum && p.cfg.Ensemble() || p.servesHTTPS() }}
-	needAltName = &prerequisite{warning: "ignored: it takes effect with " + clientPrefix + altTypeKey + "=SAN only",
+	needAltName = &prerequisite{warning: "ignored: it takes effect only with " + clientPrefix + altTypeKey + "=SAN",
 		met: func(p *parser) bool { return p.tls.byAltName }}
 	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", harmless: serverSection,
 		met: func(p *parser) bool { _, set := p.entries[jaasKey]; return set }}
@@ -23,7 +23,7 @@ var (
 		met: func(p *parser) bool { _, on := p.isOn(enforceKey); return on }}
 	needDigest = &prerequisite{warning: "ignored: DigestAuthenticationProvider.enabled=false disables the digest scheme",
 		met: func(p *parser) bool { return !p.cfg.Secure.Login.NoDigest }}
-	needDiscovery = &prerequisite{warning: "without effect: there is no " + discoveryKey,
+	needDiscovery = &prerequisite{warning: "ignored: it takes effect only with " + discoveryKey,
 		met: func(p *parser) bool { _, set := p.entries[discoveryKey]; return set }}
 )
 

@@ -95,7 +95,7 @@ func commandURL(p *parser, e entry) {
 	p.cfg.Admin.CommandURL = strings.TrimRight(e.value, "/")
 	for _, path := range []string{"/console", "/metrics", "/livez", "/readyz", "/ready", "/api/v1/commands"} {
 		if strings.HasPrefix(path+"/", p.cfg.Admin.CommandURL+"/") && p.cfg.Admin.CommandURL != "" {
-			p.warn(e, "it conflicts with the route "+path)
+			p.warn(e, "this URL path conflicts with the admin server's built-in route "+path)
 		}
 	}
 }

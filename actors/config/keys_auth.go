@@ -143,7 +143,7 @@ func (p *parser) checkAuth() {
 	switch {
 	case !p.resolve(needJAAS), p.rejected[e.name]:
 	case !p.onDisk:
-		p.refuse(e, "this key names a file, which requires a configuration that is read from disk")
+		p.refuse(e, "this key refers to a file, so it can be used only in a configuration that is loaded from disk")
 	default:
 		p.readJAAS(e)
 	}
@@ -159,7 +159,7 @@ func (p *parser) checkQuorumSASL() {
 		switch {
 		case !on || !p.cfg.Ensemble():
 		case p.sslQuorum || len(p.secrets) > 0:
-			p.warn(e, "taken as satisfied: "+quorumNotSASL)
+			p.warn(e, "quorum authentication is configured, so the requirement is met: "+quorumNotSASL)
 		default:
 			p.bad(e, quorumNotSASL+": give all servers the same secret with quorumSecretFile=PATH ('openssl rand -hex 32' "+
 				"generates one), or certificates with sslQuorum=true")

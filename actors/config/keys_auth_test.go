@@ -23,14 +23,14 @@ Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=tru
 		{"a URL", plain + "java.security.auth.login.config=file://@/jaas.conf\n", users, "bob super"},
 		{"a short URL", plain + "java.security.auth.login.config=file:@/jaas.conf\n", users, "bob super"},
 		{"another section", named + "sasl.serverconfig=Other\n", users, "ann"},
-		{"a section that is not there", named + "sasl.serverconfig=Mine\n", users, "sasl.serverconfig=Mine: there is no such section in @/jaas.conf"},
-		{"no section", named, "Client { DigestLoginModule required; };", "warning: there is no section Server in it"},
-		{"no users", named + "sasl.serverconfig=Nobody\n", users, "warning: its section defines no user"},
-		{"a damaged file", named, "Server { DigestLoginModule required user_bob=\"hunter2 };", "@/jaas.conf: line 1: a quote is not closed"},
+		{"a section that is not there", named + "sasl.serverconfig=Mine\n", users, "sasl.serverconfig=Mine: there is no such section in the JAAS file @/jaas.conf"},
+		{"no section", named, "Client { DigestLoginModule required; };", "warning: the JAAS file has no section named Server"},
+		{"no users", named + "sasl.serverconfig=Nobody\n", users, "warning: the JAAS file's server section defines no user"},
+		{"a damaged file", named, "Server { DigestLoginModule required user_bob=\"hunter2 };", "@/jaas.conf: line 1: a quoted value has no closing quote"},
 		{"another module", named + "sasl.serverconfig=Kafka\n", users, "line 4: unknown login module PlainLoginModule"},
 		{"not a keytab", named + "sasl.serverconfig=Keys\n", users, "line 5: stat /none: no such file"},
 		{"a ticket cache", named + "sasl.serverconfig=Cache\n", users, "line 6: a server needs a keytab for Kerberos"},
-		{"FIPS", named + "fips-mode=true\n", users, "fips-mode=true: it forbids DIGEST-MD5"},
+		{"FIPS", named + "fips-mode=true\n", users, "fips-mode=true: FIPS mode forbids DIGEST-MD5"},
 		{"required", named + "sessionRequireClientSASLAuth=true\n", users, "bob super, by [sasl]"},
 		{"one of several", named + "enforce.auth.enabled=true\nenforce.auth.schemes= digest , sasl\n", users, "bob super, by [digest sasl]"},
 		{"schemes alone", plain + "enforce.auth.schemes=digest\n", users, "warning: ignored: it takes effect only together with enforce.auth.enabled=true"},
@@ -65,7 +65,7 @@ func TestLoad_QuorumSASLNeedsSecretOrTLS(t *testing.T) {
 		t.Errorf("problems = %q, want two that ask for a quorum secret", problems)
 	}
 	files["zoo.cfg"] += "quorumSecret=0123456789abcdef\n"
-	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "taken as satisfied: servers authenticate each other with a quorum secret") != 2 {
+	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "the requirement is met: servers authenticate each other with a quorum secret") != 2 {
 		t.Errorf("got %q, %q; want two warnings and no problem", warnings, problems)
 	}
 }

@@ -150,7 +150,7 @@ func ensembleAuthName(p *parser, e entry) {
 func snapRetainCount(p *parser, e entry) {
 	v, ok := p.number(e, math.MinInt32, math.MaxInt32, "a number of snapshots")
 	if ok && v < 3 {
-		p.warn(e, "raised to the minimum of 3")
+		p.warn(e, "the value is too low, and is raised to the minimum of 3 snapshots")
 	}
 	if ok {
 		p.cfg.AutopurgeSnapRetainCount = max(v, 3)
@@ -165,7 +165,7 @@ func purgeInterval(p *parser, e entry) {
 		return
 	}
 	if every <= 0 {
-		p.warn(e, "old transaction logs are always purged")
+		p.warn(e, "purging cannot be disabled: old transaction logs are always purged")
 	}
 	p.cfg.AutopurgePurgeInterval = max(every, 0)
 }
@@ -177,7 +177,7 @@ func sessionPasswords(p *parser, e entry) {
 	case "random":
 	case "zookeeper":
 		p.cfg.OldPasswords = true
-		p.warn(e, "anybody who sees a session id, as in an ephemeralOwner, can hijack the session, as with Apache ZooKeeper; remove the line once you no longer need to roll back")
+		p.warn(e, "with this setting, as in Apache ZooKeeper, anybody who sees a session id (such as a znode's ephemeralOwner) can hijack the session; remove the line once you no longer need to roll back to ZooKeeper")
 	default:
 		p.bad(e, "want random or zookeeper")
 	}

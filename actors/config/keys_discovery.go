@@ -91,7 +91,7 @@ func endpoint(field *string, usual int) rule {
 func hostAndPort(s string, usual int) (string, error) {
 	fields, err := serverlist.SplitHostFields(s)
 	if err != nil {
-		return "", errors.New("want a host, or host:port")
+		return "", errors.New("invalid address: want a host name or IP address, optionally followed by :port")
 	}
 	port := usual
 	if len(fields) > 1 && fields[1] != "" {
@@ -100,7 +100,7 @@ func hostAndPort(s string, usual int) (string, error) {
 		}
 	}
 	if len(fields) > 2 {
-		return "", errors.New("want a host, or host:port")
+		return "", errors.New("invalid address: want a host name or IP address, optionally followed by :port")
 	}
 	return net.JoinHostPort(fields[0], strconv.Itoa(port)), nil
 }

@@ -39,7 +39,7 @@ func clientRule(rules *fair.Rules, prefix string, least, most int, what string) 
 		}
 		client, ok := canonicalClient(strings.TrimPrefix(e.name, prefix))
 		if !ok {
-			p.refuse(e, "the key must end in a user, an IP address, a CIDR range such as 10.0.0.0/8, or *")
+			p.refuse(e, "the last part of this key must name a client: a user, an IP address, a CIDR range such as 10.0.0.0/8, or *")
 			return
 		}
 		if n, ok := p.number(e, least, most, what); ok {

@@ -28,7 +28,7 @@ func TestFairness_InvalidKeysAreRefusedWithReason(t *testing.T) {
 		"fairness.limit.sasl:alice=10":  `write these as \:`,
 		"fairness.limit.10.0.0.*=10":    "CIDR",
 		"fairness.limit.10.0.0.0/40=10": "CIDR",
-		"fairness.limit.=10":            "must end in a user",
+		"fairness.limit.=10":            "must name a client",
 	} {
 		if _, _, err := parseString(enough + line + "\n"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error = %v, want one with %q", line, err, want)

@@ -55,7 +55,7 @@ func metricsProvider(p *parser, e entry) {
 		p.cfg.Exporter.Enabled = true
 	case "DefaultMetricsProvider", "NullMetricsProvider":
 	default:
-		p.warn(e, "ignored: Troupe does not have this metrics provider; "+prometheusProvider+" is one")
+		p.warn(e, "ignored: Troupe does not have this metrics provider; to export metrics to Prometheus, use "+prometheusProvider)
 	}
 }
 
@@ -70,7 +70,7 @@ func (p *parser) checkExporter() {
 	_, m.Plain = p.entries[exporterPrefix+"httpPort"]
 	s, needCert := p.tls.exporter, !p.tls.exporterOpen
 	if why := p.storeError(s, needCert); why != "" {
-		p.warn(e, "this port stays closed: "+why)
+		p.warn(e, "the HTTPS metrics port stays closed: "+why)
 		return
 	}
 	m.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: needCert, KeyStore: s.key, TrustStore: s.trust}

@@ -66,7 +66,7 @@ func (p *parser) checkQuorum() {
 	}
 	const remedy = "and their traffic is not encrypted: set the same quorumSecretFile= on all servers, or enable TLS with sslQuorum=true"
 	if e, ok := p.entries[discoveryKey]; ok {
-		p.warn(e, "peers are authenticated only by these addresses, "+remedy)
+		p.warn(e, "peers are authenticated only by their network addresses, "+remedy)
 		return
 	}
 	p.warn(p.members[p.cfg.Servers[0].ID], "peers are authenticated only by the addresses in these lines, "+remedy)

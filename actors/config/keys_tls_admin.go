@@ -33,7 +33,7 @@ func (p *parser) checkHTTPS() {
 			p.bad(e, "client certificates need HTTPS; enforce it with admin.forceHttps=true")
 			return
 		}
-		p.warn(e, "clients that use plain HTTP present no certificate; admin.forceHttps=true rejects them")
+		p.warn(e, "clients can still connect over plain HTTP, without a certificate; set admin.forceHttps=true to reject them")
 	}
 	if !p.servesHTTPS() {
 		if h.unified && p.cfg.Admin.Enabled {

@@ -49,7 +49,7 @@ func altType(p *parser, e entry) {
 		p.tls.byAltName = true
 	case "SDN", "":
 	default:
-		p.bad(e, "want SDN, the subject, or SAN, an alternative name")
+		p.bad(e, "want SDN (the subject's distinguished name) or SAN (a subject alternative name)")
 	}
 }
 
@@ -116,7 +116,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 	}
 	x, err := regexp.Compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w (look-ahead, look-behind and back references are not supported)", err)
+		return nil, fmt.Errorf("invalid regular expression: %w (look-ahead, look-behind and back references are not supported)", err)
 	}
 	return x, nil
 }

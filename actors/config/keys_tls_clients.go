@@ -98,7 +98,7 @@ func clientAuth(p *parser, e entry) {
 	case "none":
 		p.tls.secure.ClientAuth = tls.NoClientCert
 	default:
-		p.bad(e, "want need, want or none")
+		p.bad(e, "want one of \"need\", \"want\" or \"none\"")
 		return
 	}
 	p.warnOfSpelling(e)
@@ -147,7 +147,7 @@ func cipherSuites(p *parser, e entry) {
 	case len(p.tls.secure.Suites) == 0:
 		p.bad(e, "none of these cipher suites is supported; want some like TLS_AES_128_GCM_SHA256 and TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	case len(unknown) > 0:
-		p.warn(e, "ignored, since these cipher suites are not supported: "+strings.Join(unknown, ", "))
+		p.warn(e, "these cipher suites are not supported, and are ignored: "+strings.Join(unknown, ", "))
 	}
 }
 

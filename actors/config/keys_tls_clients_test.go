@@ -32,15 +32,15 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 		{port + stores + "ssl.enabledProtocols=TLSv1.2", func(s Secure) bool { return s.Protocols == [2]uint16{tls.VersionTLS12, tls.VersionTLS12} }, ""},
 		{port + stores + "ssl.enabledProtocols=TLSv1.1,TLSv1.2", func(s Secure) bool { return s.Protocols[0] == tls.VersionTLS12 }, "TLSv1.1 is not accepted"},
 		{port + stores + "ssl.ciphersuites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_DHE_RSA_WITH_AES_256_GCM_SHA384",
-			func(s Secure) bool { return s.Protocols[1] == tls.VersionTLS12 && len(s.Suites) == 1 }, "these cipher suites are not supported: TLS_DHE"},
+			func(s Secure) bool { return s.Protocols[1] == tls.VersionTLS12 && len(s.Suites) == 1 }, "these cipher suites are not supported, and are ignored: TLS_DHE"},
 		{port + stores + "ssl.ciphersuites=TLS_AES_256_GCM_SHA384,TLS_AES_128_GCM_SHA256", func(s Secure) bool { return s.Protocols[0] == tls.VersionTLS13 }, ""},
 		{port + stores + "X509AuthenticationProvider.superUser=CN=root,O=x", func(s Secure) bool { return s.SuperUser == "CN=root,O=x" }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true", func(s Secure) bool { return s.ClientNames }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true\nssl.hostnameVerification=false", func(s Secure) bool { return !s.ClientNames }, ""},
-		{stores, func(s Secure) bool { return !s.TLSEnabled() }, "with secureClientPort or client.portUnification=true only"},
+		{stores, func(s Secure) bool { return !s.TLSEnabled() }, "only with secureClientPort or client.portUnification=true"},
 		{port, nil, "ssl.keyStore.location: not set"},
 		{port + "ssl.keyStore.location=/k.pem", nil, "no client certificate could be verified"},
-		{port + stores + "ssl.clientAuth=maybe", nil, "want need, want or none"},
+		{port + stores + "ssl.clientAuth=maybe", nil, `want one of "need", "want" or "none"`},
 		{port + stores + "ssl.ocsp=true", func(s Secure) bool { return s.TrustStore.Revocation == revocation.Methods{OCSP: true} }, ""},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool { return s.AltName.Kind == 6 && s.AltName.Match.String() == ".*" }, ""},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=2\nssl.x509.clientCertIdSanMatchRegex=.*\\\\.com\n" +
@@ -50,7 +50,7 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=0", nil, "has no text form"},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6\nssl.x509.clientCertIdSanExtractMatcherGroupIndex=1", nil, "Regex has 0 groups"},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6\nssl.x509.clientCertIdSanMatchRegex=(?=a)", nil, "look-ahead"},
-		{port + stores + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool { return s.AltName == nil }, "clientCertIdType=SAN only"},
+		{port + stores + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool { return s.AltName == nil }, "only with ssl.x509.clientCertIdType=SAN"},
 		{port + stores + "ssl.ciphersuites=TLS_AES_256_GCM_SHA384", nil, "TLSv1.3 needs TLS_AES_128_GCM_SHA256"},
 		{"secureClientPort=2181\n" + stores, nil, "clientPort is the same"},
 		{"server.1=a:1:2;2181;2181\n" + stores, nil, "clientPort is the same"},
@@ -93,7 +93,7 @@ func TestLoad_OpensClientStoresAndHidesPasswords(t *testing.T) {
 		{"ssl.keyStore.passwordPath=@/password\nssl.trustStore.passwordPath=@/password\nssl.keyStore.password=hunter2\n", ""},
 		{"ssl.keyStore.password=hunter2\nssl.trustStore.password=changeit\n", "ssl.keyStore.location=@/key.jks: the password is wrong"},
 		{"ssl.trustStore.password=changeit\n", "ssl.keyStore.password is not set"},
-		{"ssl.keyStore.passwordPath=@/none\nssl.trustStore.password=changeit\n", "its password: open @/none"},
+		{"ssl.keyStore.passwordPath=@/none\nssl.trustStore.password=changeit\n", "the store's password: open @/none"},
 	} {
 		files["zoo.cfg"] = lines + c.lines
 		got, warnings, problems := load(t, files)

@@ -44,7 +44,7 @@ func Load(path string) (Config, []Warning, error) {
 	}
 	for _, relative := range paths {
 		if *relative, err = filepath.Abs(*relative); err != nil {
-			return Config{}, warnings, fmt.Errorf("resolve the absolute path of %s: %w", path, err)
+			return Config{}, warnings, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", path, err)
 		}
 	}
 	return c, warnings, nil
@@ -64,7 +64,7 @@ func LoadPartial(path string) (Config, error) {
 		return Config{}, p.problems
 	}
 	if c.DataDir, err = filepath.Abs(c.DataDir); err != nil {
-		return Config{}, fmt.Errorf("resolve the absolute path of %s: %w", path, err)
+		return Config{}, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", path, err)
 	}
 	return c, nil
 }
@@ -201,7 +201,7 @@ func (p *parser) readMyID() {
 	value, _, _ := strings.Cut(trim(t.NormalizeSpaces().Content), "\n")
 	value = trim(value)
 	if value == "" || strings.Trim(strings.TrimPrefix(value, "-"), "0123456789") != "" {
-		err = errors.New("want this server's id, and nothing else")
+		err = errors.New("the myid file must contain only this server's numeric id")
 	} else if p.cfg.MyID, err = serverlist.ParseID(value); err == nil {
 		return
 	}

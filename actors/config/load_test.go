@@ -56,11 +56,11 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 		{name: "myid beyond a long", cfg: base, myid: "9223372036854775808",
 			err: "@/data/myid:1: myid=9223372036854775808: want a number up to 9223372036854775807"},
 		{name: "myid of nobody", cfg: base, myid: "-1",
-			err: "@/data/myid:1: myid=-1: want another server id: -1 is reserved"},
+			err: "@/data/myid:1: myid=-1: the server id -1 is reserved: choose another id"},
 		{name: "myid is a name", cfg: base, myid: "zoo one",
-			err: "@/data/myid:1: myid=\"zoo one\": want this server's id, and nothing else"},
+			err: "@/data/myid:1: myid=\"zoo one\": the myid file must contain only this server's numeric id"},
 		{name: "myid is empty", cfg: base, myid: "\n",
-			err: "@/data/myid:1: myid=\"\": want this server's id, and nothing else"},
+			err: "@/data/myid:1: myid=\"\": the myid file must contain only this server's numeric id"},
 		{name: "port from own line", cfg: "dataDir=@/data\n" + members, myid: "5", want: "ClientPort: 2182\nMyID: 5\n" +
 			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\n"},
 		{name: "another's line", cfg: base + members, myid: "7", want: "MyID: 7\n" +

@@ -26,7 +26,7 @@ func Parse(r io.Reader, file string) (Config, []Warning, error) {
 	p.read(t, file, p.ruleFor)
 	for _, key := range []string{"dynamicConfigFile", "quorumSecretFile"} {
 		if e, ok := p.entries[key]; ok && !p.rejected[key] {
-			p.refuse(e, "this key names a file, which requires a configuration that is read from disk")
+			p.refuse(e, "this key refers to a file, so it can be used only in a configuration that is loaded from disk")
 		}
 	}
 	return p.finish()

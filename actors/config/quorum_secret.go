@@ -60,7 +60,7 @@ func (p *parser) checkSecrets() {
 	for i, s := range p.secrets {
 		switch first := p.secrets[0]; {
 		case len(s.value) < minSecret:
-			p.refuse(s.entry, fmt.Sprintf("the secret has %d bytes; want %d or more, such as 'openssl rand -hex 32' gives",
+			p.refuse(s.entry, fmt.Sprintf("the secret has %d bytes; want %d or more, such as the output of 'openssl rand -hex 32'",
 				len(s.value), minSecret))
 		case p.sslQuorum:
 			p.refuse(s.entry, "sslQuorum=true is also set: servers authenticate each other with either certificates or a secret; keep one")

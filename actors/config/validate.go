@@ -150,7 +150,7 @@ func (p *parser) wantMyID() string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("write %s into it if this is that server, or add a server line for this one", ids[0])
 	}
-	return "write this server's id, the N of its server.N line, into it, one of " + strings.Join(ids, ", ")
+	return "write this server's id (the N of its server.N line) into the file; the listed ids are " + strings.Join(ids, ", ")
 }
 
 // checkPeerType warns if peerType contradicts this server's server.N line, which wins, as in Apache ZooKeeper. It

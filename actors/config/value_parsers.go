@@ -66,7 +66,7 @@ func address(field *string) rule {
 func oneTimeOverride(field *bool, consequence string) rule {
 	return func(p *parser, e entry) {
 		if *field, _ = p.boolean(e); *field {
-			p.warn(e, consequence+"; remove the line now, it is meant for one start")
+			p.warn(e, consequence+"; remove the line now: it is meant for one start only")
 		}
 	}
 }

@@ -131,8 +131,8 @@ func TestServer_MemberNeedsMyid(t *testing.T) {
 		"server.1=127.0.0.1:2888:3888", "server.2=127.0.0.1:2889:3889")
 	myid := filepath.Join(dir, "myid")
 	for content, want := range map[string]string{
-		"":      myid + ": myid: there is no such file; write this server's id, the N of its server.N line, into it, one of 1, 2",
-		"one\n": myid + ":1: myid=one: want this server's id",
+		"":      myid + ": myid: there is no such file; write this server's id (the N of its server.N line) into the file; the listed ids are 1, 2",
+		"one\n": myid + ":1: myid=one: the myid file must contain only this server's numeric id",
 		"3\n":   myid + ":1: myid=3: there is no line server.3; write",
 	} {
 		if content != "" {

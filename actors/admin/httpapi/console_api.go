@@ -144,7 +144,7 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 		return
 	case !known:
 		s.o.Info.Metrics.AuthFailed.Add(1)
-		s.o.Log.Warn().Str("code", "console_login_failed").Str("client", origin(r).Addr().String()).Msg("console login failed")
+		s.o.Log.Warn().Str("code", "console_login_failed").Str("client", origin(r).Addr().String()).Msg("web console login failed")
 		refuse(w, http.StatusUnauthorized, "unknown", "no ACL names this user with this password")
 		return
 	}
@@ -222,7 +222,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 	var code wire.ErrorCode
 	switch {
 	case err == nil:
-		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do).Str("path", e.Path).Str("client", caller(r)).Msg("znode changed in the console")
+		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do).Str("path", e.Path).Str("client", caller(r)).Msg("znode changed through the web console")
 		replyJSON(w, http.StatusOK, object{{"path", e.Path}})
 	case errors.As(err, &code) && code == wire.NoAuth:
 		refuse(w, http.StatusForbidden, "NoAuth", "the ACL does not allow it")

@@ -46,9 +46,9 @@ func (s *commandService) handover(q *query, o *object) {
 	f := s.o.Info
 	switch {
 	case f.Mode() != monitor.ModeLeader:
-		q.fail(o, http.StatusConflict, "this server is not the leader")
+		q.fail(o, http.StatusConflict, "this server is not the leader, so it cannot step down")
 	case f.Metrics.Ensemble.SyncedFollowers.Load() == 0:
-		q.fail(o, http.StatusConflict, "no other server is up to date")
+		q.fail(o, http.StatusConflict, "the leader cannot step down: no other server is up to date")
 	default:
 		s.audit(q.Request, q.caller, "handover", false)
 		s.o.Log.Info().Str("code", "step_down_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("stepping down as leader at an operator's request")
@@ -69,7 +69,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, string(w), false)
-		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("an operator's membership request (such as leave, hold or resume) has been applied")
+		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("membership command (leave, hold or resume) completed at an operator's request")
 	}
 	o.put("done", why == "")
 	o.put("why", why)
@@ -79,7 +79,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 // need a restart.
 func (s *commandService) reload(q *query, o *object) {
 	if s.o.ReloadConfig == nil {
-		q.fail(o, http.StatusConflict, "this server has no configuration file")
+		q.fail(o, http.StatusConflict, "cannot reload: this server has no configuration file")
 		return
 	}
 	changed, needRestart, err := s.o.ReloadConfig()

@@ -94,7 +94,7 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 	case strings.HasPrefix(name, "pprof/") && pprof.Lookup(name[len("pprof/"):]) != nil:
 		debug, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("debug"), "0"))
 		if err != nil {
-			return nil, http.StatusBadRequest, errors.New("the parameter debug must be 0, 1 or 2")
+			return nil, http.StatusBadRequest, errors.New("the URL parameter debug must be 0, 1 or 2")
 		}
 		s.profiling.Lock() // one profile at a time, since each allocates a copy of what it reports
 		defer s.profiling.Unlock()
@@ -102,14 +102,14 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 		err = pprof.Lookup(name[len("pprof/"):]).WriteTo(&b, debug)
 		return b.Bytes(), http.StatusInternalServerError, err
 	}
-	return nil, http.StatusNotFound, errors.New("no such route: " + debugPath + " lists them")
+	return nil, http.StatusNotFound, errors.New("no such debug endpoint: " + debugPath + " lists the available ones")
 }
 
 // record runs a CPU profile or an execution trace. Go allows one of each at a time.
 func record(r *http.Request, seconds int, start func(io.Writer) error, stop func()) (body []byte, status int, err error) {
 	seconds, err = strconv.Atoi(cmp.Or(r.URL.Query().Get("seconds"), strconv.Itoa(seconds)))
 	if most := int(maxProfile.Seconds()); err != nil || seconds < 1 || seconds > most {
-		return nil, http.StatusBadRequest, fmt.Errorf("the parameter seconds must be from 1 to %d", most)
+		return nil, http.StatusBadRequest, fmt.Errorf("the URL parameter seconds must be from 1 to %d", most)
 	}
 	out := &cappedBuffer{full: make(chan struct{})}
 	if err := start(out); err != nil {
@@ -159,7 +159,7 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 	case err != nil:
 		q.fail(o, http.StatusBadRequest, err.Error())
 	case wrong != nil || duration < 0:
-		q.fail(o, http.StatusBadRequest, "for: want a duration such as 10m")
+		q.fail(o, http.StatusBadRequest, "the URL parameter \"for\" must be a duration, such as 10m")
 	case s.o.LogControl == nil:
 		q.fail(o, http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:

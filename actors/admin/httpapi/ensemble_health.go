@@ -73,7 +73,7 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 			if value != "self" {
 				var err error
 				if id, err = parseServerID(value); err != nil {
-					return false, fmt.Errorf("can_stop: %w, or self", err)
+					return false, fmt.Errorf("invalid URL parameter can_stop: %w; to ask about this server, use can_stop=self", err)
 				}
 			}
 			why := a.CanStop(id)
@@ -90,7 +90,7 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 func parseServerID(text string) (wire.ServerID, error) {
 	id, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || id < 0 {
-		return wire.Nobody, fmt.Errorf("want a server id, not %q", text)
+		return wire.Nobody, fmt.Errorf("want a numeric server id, not %q", text)
 	}
 	return wire.ServerID(id), nil
 }
@@ -119,7 +119,7 @@ func (s *commandService) finalize(q *query, o *object) {
 func (s *commandService) transferLeadership(q *query, o *object) {
 	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) { // the command does what those words do
 		s.audit(q.Request, q.caller, "transferLeadership", true)
-		q.fail(o, http.StatusForbidden, "Not authorized: authenticate, or add rqld and ydld to four_letter_word_allow_list")
+		q.fail(o, http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 		return
 	}
 	r, to := s.o.Info.Health(q.tree), wire.Nobody

@@ -62,7 +62,7 @@ func (c check) code() string {
 func (s *probeService) serveLiveness(w http.ResponseWriter, _ *http.Request) {
 	c := check{what: "actors"}
 	if !s.o.IsLive(livenessTimeout) {
-		c.err = fmt.Errorf("no response within %v", livenessTimeout)
+		c.err = fmt.Errorf("the server's internal components did not respond to the liveness probe within %v", livenessTimeout)
 	}
 	report(w, "live", c)
 }

@@ -20,7 +20,7 @@ type restorer struct {
 func (s *commandService) restore(q *query, o *object) {
 	c, count := &s.o.Info.Config.Admin, &s.o.Info.Metrics.Restores
 	if s.o.Info.Config.Ensemble() { // the other members would overwrite the restored data
-		q.fail(o, http.StatusConflict, "a single member of an ensemble cannot be restored: stop all servers, and use 'troupe restore' on each")
+		q.fail(o, http.StatusConflict, "an ensemble cannot be restored through one of its members: stop all servers, and use 'troupe restore' on each")
 		return
 	}
 	began := time.Now()

@@ -28,7 +28,7 @@ func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
 	switch c = s.o.Info.ClientControl(); {
 	case err != nil || limit < 1:
-		q.fail(o, http.StatusBadRequest, "limit must be a positive number")
+		q.fail(o, http.StatusBadRequest, "the URL parameter limit must be a positive number")
 	case c == nil:
 		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
 	default:
@@ -84,7 +84,7 @@ func parseSession(text string) (wire.SessionID, bool) {
 func (s *commandService) endSession(q *query, o *object) {
 	id, ok := parseSession(q.URL.Query().Get("session"))
 	if !ok {
-		q.fail(o, http.StatusBadRequest, "want the parameter session, as in session=0x100000a3c41f0007")
+		q.fail(o, http.StatusBadRequest, "the URL parameter session is missing or invalid: want a session id, as in session=0x100000a3c41f0007")
 		return
 	}
 	c, _ := s.clientControl(q, o, 1)

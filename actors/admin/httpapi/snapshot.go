@@ -61,7 +61,7 @@ func (s *commandService) stream(q *query, e *snapshot.Export, size byteCounter) 
 	overload.SetWriteTimeout(q.out, snapshotReadTimeout)
 	if err := takeover.StreamSnapshot(q.out, e); err != nil {
 		s.o.Info.Metrics.Snapshots.Errors.Add(1)
-		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("snapshot download interrupted")
+		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("a client's snapshot download was interrupted")
 	}
 }
 

@@ -74,7 +74,7 @@ func (s *commandService) top(q *query, o *object) {
 	case "server":
 		members = []memberUsage{{ID: r.ReportedBy}}
 	default:
-		q.fail(o, http.StatusBadRequest, "scope must be ensemble or server")
+		q.fail(o, http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
 		return
 	}
 	clients, paths := c.Admission().Clients(), c.Admission().Paths()

@@ -23,7 +23,7 @@ func (s *commandService) transactions(q *query, o *object) {
 	from, ok := zxid(q.URL.Query().Get("from"))
 	to, bounded := zxid(q.URL.Query().Get("to"))
 	if !ok || !bounded && q.URL.Query().Has("to") {
-		q.fail(o, http.StatusBadRequest, "want from=ZXID, as in from=0x100000001, and optionally to=ZXID")
+		q.fail(o, http.StatusBadRequest, "invalid URL parameters: want from=ZXID, as in from=0x100000001, and optionally to=ZXID")
 		return
 	}
 	if !s.walStreamMu.TryLock() {
@@ -55,7 +55,7 @@ func (s *commandService) transactions(q *query, o *object) {
 	h.Set("last_zxid", log.LastZxid.String())
 	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
-		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("transaction log download for a backup interrupted")
+		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("a backup's download of the transaction log was interrupted")
 		panic(http.ErrAbortHandler) // abort the connection, so that the client notices the truncated stream
 	}
 }

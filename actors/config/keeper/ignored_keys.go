@@ -36,7 +36,7 @@ var ignoredKeys = []ignoredKeyGroup{
 	{SeverityWarning, "the server does not time requests out; only the client's timeout applies", coordination + "operation_timeout_ms", ""},
 	{SeverityWarning, "each client negotiates 32-bit or 64-bit xids", coordination + "use_xid_64 keeper_server.use_xid_64", yes},
 	{SeverityWarning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
-	{SeverityWarning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
+	{SeverityWarning, "the setting tunes Keeper's Raft or storage engine", coordination + "*", ""},
 	{SeverityWarning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
 	{SeverityWarning, "the digest of the data tree is always computed", keeperServer + "digest_enabled", yes},
 	{SeverityWarning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
@@ -46,8 +46,8 @@ var ignoredKeys = []ignoredKeyGroup{
 	{SeverityWarning, "only the CAs in caConfig are trusted", openSSL + "loadDefaultCAFile " + openSSLClient + "loadDefaultCAFile", no},
 	{SeverityWarning, "TLS 1.2 and 1.3 are accepted, and nothing earlier", openSSL + "requireTLSv1*", yes},
 	{SeverityWarning, "quorum connections always use TLS 1.3, and both sides verify the certificate of openSSL.server", openSSLClient + "*", ""},
-	{SeverityWarning, "it tunes OpenSSL, which Troupe does not use", openSSL + "*", ""},
-	{SeverityWarning, "it does not apply to Troupe", "*", ""},
+	{SeverityWarning, "the setting tunes OpenSSL, which Troupe does not use", openSSL + "*", ""},
+	{SeverityWarning, "the setting does not apply to Troupe", "*", ""},
 }
 
 // reportUnread warns about, or refuses, a Keeper setting that the translation did not use. The boolean argument is true

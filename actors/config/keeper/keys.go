@@ -98,7 +98,7 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 		}
 		return -1, "", false
 	}
-	id, hasID := t.number(t.entry(number), 0, math.MaxInt32, "a server's number")
+	id, hasID := t.number(t.entry(number), 0, math.MaxInt32, "a server id")
 	host, hasHost := t.peerHost(name)
 	at, hasPort := t.number(t.entry(port), 1, 65535, "a port")
 	if hasID && slices.Contains(earlier, id) {

@@ -20,7 +20,7 @@ type Address struct {
 }
 
 // ErrMultiAddressDisabled is the error for a server line with several addresses while multiAddress.enabled is false.
-var ErrMultiAddressDisabled = errors.New("several addresses for one server need multiAddress.enabled=true on all servers")
+var ErrMultiAddressDisabled = errors.New("a server can have several addresses only with multiAddress.enabled=true on all servers")
 
 // Addresses returns all addresses of a server, in the order of its line.
 func (s Server) Addresses() []Address {
@@ -106,7 +106,7 @@ func parseAddress(value string) (a Address, role string, err error) {
 	}
 	if len(fields) == 4 {
 		if fields[3] == "" {
-			return a, "", errors.New("want participant or observer")
+			return a, "", errors.New("invalid server role: want participant or observer")
 		}
 		role = fields[3]
 	}

@@ -17,12 +17,12 @@ func ParseHost(s string) (string, error) {
 	if bracketed {
 		var ok bool
 		if inner, ok = strings.CutSuffix(inner, "]"); !ok {
-			return "", errors.New("the address has an opening [ without ]")
+			return "", errors.New("the IPv6 address lacks its closing bracket ]")
 		}
 	}
 	addr, err := netip.ParseAddr(inner)
 	if bracketed && (err != nil || !addr.Is6()) {
-		return "", errors.New("the brackets do not contain an IPv6 address")
+		return "", errors.New("invalid host: only an IPv6 address may be written in brackets")
 	}
 	forbidden := `;|/\,[]"*#=`
 	if err != nil {
@@ -30,11 +30,11 @@ func ParseHost(s string) (string, error) {
 	}
 	for _, r := range inner {
 		if r <= ' ' || r == 0x7f || strings.ContainsRune(forbidden, r) {
-			return "", fmt.Errorf("%q cannot be in a host name", r)
+			return "", fmt.Errorf("the character %q cannot be in a host name", r)
 		}
 	}
 	if inner == "" {
-		return "", errors.New("the host is empty")
+		return "", errors.New("the host name in the address is empty")
 	}
 	return inner, nil
 }

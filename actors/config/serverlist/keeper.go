@@ -42,11 +42,11 @@ func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next st
 	case err != nil:
 		return "", err
 	case q.ConfigID != -1:
-		return "", wire.BadVersion.Because("want version -1")
+		return "", wire.BadVersion.Because("a Keeper-style reconfig cannot be conditional: want version -1")
 	case l.Groups.IsHierarchical():
 		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 	case len(parts(q.Joining, ","))+len(parts(q.Leaving, ",")) == 0:
-		return "", errors.New("the request adds and removes no server: a reconfig must name at least one joining or leaving server")
+		return "", errors.New("the reconfig request is empty: it must name at least one joining or leaving server")
 	}
 	members := slices.Clone(l.Servers)
 	for _, line := range parts(q.Joining, ",") {

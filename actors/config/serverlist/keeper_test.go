@@ -22,7 +22,7 @@ func TestReconfigureAsKeeper_FollowsKeeperRules(t *testing.T) {
 		{joining: "server.3=h\nserver.4:1", refused: keeperForm},
 		{leaving: "3", refused: "not the id of a member"},
 		{leaving: "1,2", refused: "too few voters"},
-		{refused: "the request adds and removes no server"},
+		{refused: "the reconfig request is empty"},
 	} {
 		got, err := ReconfigureKeeperStyle(one+two, &wire.Reconfig{Joining: c.joining, Leaving: c.leaving, ConfigID: -1}, Rules{AcceptKeeperFormat: true})
 		if got != c.want || err != nil && (c.refused == "" || !strings.Contains(err.Error(), c.refused)) {

@@ -68,7 +68,7 @@ func (l *Membership) set(key, value string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("found %s, want server.N=%s", properties.TruncateAndEscape(key), strings.TrimPrefix(serverForm, "want "))
+	return fmt.Errorf("unexpected key %s in the membership: want server.N=%s", properties.TruncateAndEscape(key), strings.TrimPrefix(serverForm, "want "))
 }
 
 // add parses the server id and the value of a server.N line, and appends the server to the membership.

@@ -123,7 +123,7 @@ func joining(line string) (Server, error) {
 	}
 	s, err := ParseServer(sides[1])
 	if err == nil && s.ClientPort == 0 {
-		err = errors.New("the client port is missing")
+		err = errors.New("the client port is missing: a joining server must be given as server.N=host:quorumPort:electionPort;clientPort")
 	}
 	s.ID = id
 	return s, err

@@ -51,7 +51,7 @@ func ParsePeerType(s string) (PeerType, error) {
 	case "observer":
 		return Observer, nil
 	}
-	return 0, errors.New("want participant or observer")
+	return 0, errors.New("invalid server role: want participant or observer")
 }
 
 // ParseID parses a server id. Like Apache ZooKeeper, it accepts any Java long.
@@ -63,7 +63,7 @@ func ParseID(s string) (wire.ServerID, error) {
 	case err != nil:
 		return wire.Nobody, wire.MarshallingError.Because("want a whole number after the dot, as in server.1")
 	case wire.ServerID(n) == wire.Nobody:
-		return wire.Nobody, errors.New("want another server id: -1 is reserved")
+		return wire.Nobody, errors.New("the server id -1 is reserved: choose another id")
 	}
 	return wire.ServerID(n), nil
 }

@@ -101,7 +101,7 @@ func (p *parser) value(what string) string {
 func (p *parser) section() {
 	name := p.word("the name of a section")
 	if _, twice := p.sections[name]; twice {
-		p.failBefore("a second section %q", name)
+		p.failBefore("the section %q is defined twice", name)
 	}
 	p.want('{', "after the name of a section")
 	p.sections[name] = nil
@@ -125,7 +125,7 @@ func (p *parser) module() Module {
 			return m
 		}
 		if p.kind == ',' {
-			p.fail("options are separated by spaces, not commas")
+			p.fail("JAAS options are separated by spaces, not commas")
 		}
 		name := p.word("the name of an option, or ;")
 		p.want('=', "after the name of an option")

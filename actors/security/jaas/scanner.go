@@ -115,7 +115,7 @@ func (s *scanner) skipSpace() {
 		case strings.HasPrefix(s.rest, "/*"):
 			n := s.find("*/")
 			if n == len(s.rest) {
-				s.fail("the comment is not closed")
+				s.fail("a /* comment is not closed with */")
 			}
 			s.pass(n + 2)
 		default:
@@ -150,7 +150,7 @@ func (s *scanner) quote(mark byte) {
 			s.text, s.rest = b.String(), s.rest[i+1:]
 			return
 		case c == '\n' || c == '\r':
-			s.fail("a quote is not closed")
+			s.fail("a quoted value has no closing quote")
 		case c == '\\' && i+1 < len(s.rest):
 			i++
 			if c = s.rest[i]; c >= '0' && c <= '7' {
@@ -164,7 +164,7 @@ func (s *scanner) quote(mark byte) {
 		}
 		b.WriteByte(c)
 	}
-	s.fail("a quote is not closed")
+	s.fail("a quoted value has no closing quote")
 }
 
 // octal reads up to three octal digits from index i on. It returns their value and the index of the

@@ -53,7 +53,7 @@ func decrypt(by pkix.AlgorithmIdentifier, data []byte, password string) ([]byte,
 			return nil, err
 		}
 		if p.Iterations < 1 || p.Iterations > maxIterations {
-			return nil, fmt.Errorf("%d iterations", p.Iterations)
+			return nil, fmt.Errorf("the store's key derivation uses an unsupported number of iterations: %d", p.Iterations)
 		}
 		start = pkcs12KDF(p.Salt, password, p.Iterations, 2, 8)
 		if by.Algorithm.Equal(oidRC2With40) {

@@ -33,7 +33,7 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 		}
 		key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 		if err != nil {
-			return nil, fmt.Errorf("the key %q: %w", alias, err)
+			return nil, fmt.Errorf("cannot read the private key of the key store entry %q: %w", alias, err)
 		}
 		var list []*x509.Certificate
 		for _, c := range entry.CertificateChain {
@@ -45,7 +45,7 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 		}
 		c, err := pair(key, list)
 		if err != nil {
-			return nil, fmt.Errorf("%q: %w", alias, err)
+			return nil, fmt.Errorf("key store entry %q: %w", alias, err)
 		}
 		keys = append(keys, c)
 	}
@@ -71,13 +71,13 @@ func jksTrustedCertificates(data []byte, password string) ([]*x509.Certificate, 
 		} else {
 			entry, err := store.GetTrustedCertificateEntry(alias)
 			if err != nil {
-				return nil, fmt.Errorf("%q: %w", alias, err)
+				return nil, fmt.Errorf("key store entry %q: %w", alias, err)
 			}
 			der = entry.Certificate.Content
 		}
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("the certificate %q: %w", alias, err)
+			return nil, fmt.Errorf("cannot read the certificate of the trust store entry %q: %w", alias, err)
 		}
 		list = append(list, c)
 	}

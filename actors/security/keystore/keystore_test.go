@@ -63,7 +63,7 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 		{"JKS without password", id.JKS(t), "", "the password is wrong"},
 		{"PKCS12", id.PKCS12(t), "hunter2", "the password is wrong"},
 		{"PEM", encrypted, "hunter2", "the password is wrong"},
-		{"PEM without password", encrypted, "", "encrypted, and there is no password"},
+		{"PEM without password", encrypted, "", "encrypted, and no password is configured"},
 		{"old PEM", []byte(old), "hunter2", "openssl pkcs8 -topk8"},
 		{"text", []byte("hello"), "hunter2", "neither JKS, PKCS12 nor PEM"},
 		{"empty", nil, "hunter2", "neither JKS, PKCS12 nor PEM"},

@@ -42,7 +42,7 @@ func parseKey(block *pem.Block, password string) (any, error) {
 	case block.Headers["DEK-Info"] != "":
 		return nil, errors.New("the private key is encrypted in the format of OpenSSL before 1.0; 'openssl pkcs8 -topk8 -in old.pem' converts it")
 	case block.Type == "ENCRYPTED PRIVATE KEY" && password == "":
-		return nil, errors.New("the private key is encrypted, and there is no password for it")
+		return nil, errors.New("the private key is encrypted, and no password is configured for it")
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
 		if err != nil && strings.Contains(err.Error(), "unsupported") {

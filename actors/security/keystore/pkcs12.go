@@ -105,7 +105,7 @@ func openPKCS12(data []byte, password string, refused error) (*safe, error) {
 	}
 	s, err := readSafe(data, password)
 	if err != nil {
-		return nil, fmt.Errorf("not a readable PKCS12 store: %w (%w)", refused, err)
+		return nil, fmt.Errorf("the file is not a readable PKCS12 store: %w (%w)", refused, err)
 	}
 	return s, nil
 }

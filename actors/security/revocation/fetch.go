@@ -15,7 +15,7 @@ import (
 func limitRedirects(_ *http.Request, via []*http.Request) error {
 	const maxRedirects = 3
 	if len(via) > maxRedirects {
-		return errors.New("too many redirections")
+		return errors.New("too many HTTP redirects while fetching a CRL or OCSP response")
 	}
 	return nil
 }

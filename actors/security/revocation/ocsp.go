@@ -24,7 +24,7 @@ type answer struct {
 }
 
 // errStale means that the responder is unreachable, but its last response is still valid and says good.
-var errStale = errors.New("the OCSP responder no longer answers")
+var errStale = errors.New("the OCSP responder is unreachable, but its last response is still valid")
 
 // checkOCSP queries a certificate's OCSP responders. The status "unknown" is a response too, and replaces a cached one.
 func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate) error {
@@ -100,7 +100,7 @@ func trusted(r *ocsp.Response, issuer *x509.Certificate, now time.Time) (time.Ti
 	signer := r.Certificate
 	switch {
 	case now.Add(skew).Before(r.ThisUpdate) || !now.Before(until):
-		return until, fmt.Errorf("the OCSP response is not current: valid from %s to %s", r.ThisUpdate.Format(time.RFC3339), r.NextUpdate.Format(time.RFC3339))
+		return until, fmt.Errorf("the OCSP response is not current: it is valid from %s to %s", r.ThisUpdate.Format(time.RFC3339), r.NextUpdate.Format(time.RFC3339))
 	case signer == nil || signer.Equal(issuer):
 		return until, nil
 	case !slices.Contains(signer.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning):

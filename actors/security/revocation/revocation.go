@@ -57,7 +57,7 @@ func (c *Checker) CheckAnyChain(ctx context.Context, chains [][]*x509.Certificat
 	if c == nil {
 		return nil
 	}
-	err := errors.New("no chain of certificates to check for revocation")
+	err := errors.New("cannot check for revocation: there is no verified certificate chain")
 	for _, chain := range chains {
 		if err = c.check(ctx, chain); err == nil {
 			return nil

@@ -125,11 +125,11 @@ func newRule(m []string) (r Rule, err error) {
 	}
 	r = Rule{format: m[3], to: parameter.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), all: m[7] != ""}
 	if r.components, err = strconv.Atoi(m[2]); err != nil || r.components < 1 || r.components > 2 {
-		return r, fmt.Errorf("an auth_to_local rule is for principals with %s components, but a Kerberos principal has 1 or 2", m[2])
+		return r, fmt.Errorf("invalid auth_to_local rule: the number of principal components (the n in RULE:[n:format]) is %s, but must be 1 or 2", m[2])
 	}
 	for _, p := range parameter.FindAllString(r.format, -1) {
 		if n, err := strconv.Atoi(p[1:]); err != nil || n > r.components {
-			return r, fmt.Errorf("an auth_to_local rule refers to %s, but is for principals with only %d components", p, r.components)
+			return r, fmt.Errorf("invalid auth_to_local rule: its format refers to component %s, but the rule applies to principals with only %d components", p, r.components)
 		}
 	}
 	if m[4] != "" {

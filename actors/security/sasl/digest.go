@@ -49,7 +49,7 @@ type digestServer struct {
 func (s *digestServer) Step(token []byte) (StepResult, error) {
 	if s.nonce == "" {
 		if len(token) > 0 {
-			return StepResult{}, fmt.Errorf("%w: DIGEST-MD5 starts with an empty token; the client may be using Kerberos", ErrMalformed)
+			return StepResult{}, fmt.Errorf("%w: the client's first SASL token is not empty, as DIGEST-MD5 requires; the client may be using Kerberos", ErrMalformed)
 		}
 		s.nonce = newNonce()
 		return StepResult{Token: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, s.nonce)}, nil
@@ -169,7 +169,7 @@ func hexMD5(s string) string {
 // parseDirectives parses name=value and name="value", separated by commas.
 func parseDirectives(token []byte) (directives, error) {
 	if len(token) > maxToken {
-		return nil, fmt.Errorf("%w: %d bytes", ErrMalformed, len(token))
+		return nil, fmt.Errorf("%w: the DIGEST-MD5 message is too long (%d bytes)", ErrMalformed, len(token))
 	}
 	d := directives{}
 	for rest := string(token); ; {

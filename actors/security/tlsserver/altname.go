@@ -63,7 +63,7 @@ func altText(n asn1.RawValue) (string, error) {
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))
 		return id.String(), err
 	}
-	return "", fmt.Errorf("subject alternative names of type %d have no text form, so they cannot identify a client", n.Tag)
+	return "", fmt.Errorf("cannot identify the client: the subject alternative name type in ssl.x509.clientCertIdSanMatchType (%d) has no text form", n.Tag)
 }
 
 // byAltName extracts a client's ACL identity from the one subject alternative name that matches the rule.
@@ -79,7 +79,7 @@ func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 		}
 	}
 	if len(fitting) != 1 {
-		return "", fmt.Errorf("%d of the client certificate's %d subject alternative names of type %d match the configured pattern; want exactly one", len(fitting), len(names), rule.Kind)
+		return "", fmt.Errorf("cannot identify the client: %d of the client certificate's %d subject alternative names of type %d match ssl.x509.clientCertIdSanMatchRegex, but exactly one must match", len(fitting), len(names), rule.Kind)
 	}
 	found := rule.Extract.FindStringSubmatch(fitting[0])
 	if found == nil || found[rule.Group] == "" {

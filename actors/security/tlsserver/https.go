@@ -49,7 +49,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 		return o, nil
 	}
 	if o.clients, err = Open(*clients, "client certificates for the admin server", log); err != nil {
-		return nil, fmt.Errorf("TLS for clients: %w", err)
+		return nil, fmt.Errorf("cannot load the client TLS key store and trust store for the admin server: %w", err)
 	}
 	if forClient := o.TLS.GetConfigForClient; !h.NeedCert {
 		o.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -87,7 +87,7 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 	}
 	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true, VerifyConnection: func(cs tls.ConnectionState) error {
 		if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
-			return errors.New("the admin server's certificate differs from the one in the key store that this zoo.cfg names")
+			return errors.New("cannot verify the admin server: its certificate differs from the one in the key store configured in zoo.cfg")
 		}
 		return nil
 	}}, nil

@@ -50,7 +50,7 @@ func TestHTTPS_LogsReloadOfAdminCertificates(t *testing.T) {
 		_ = conn.Close() // the server may have closed the connection already
 		<-done
 	}
-	if said := log.String(); !strings.Contains(said, "the admin server's certificates were read again") {
+	if said := log.String(); !strings.Contains(said, "the admin server's certificates were reloaded") {
 		t.Errorf("log = %q, want a line about reloading the admin server's certificates", said)
 	}
 }

@@ -48,7 +48,7 @@ func NewReloadLogger(log zerolog.Logger, what string) func(error) {
 			log.Error().Str("code", "reload_refused").Err(err).Msg(what + " could not be reloaded; the previous ones stay in use")
 			return
 		}
-		log.Info().Str("code", "certificates_reloaded").Msg(what + " were read again")
+		log.Info().Str("code", "certificates_reloaded").Msg(what + " were reloaded")
 	}
 }
 
@@ -99,7 +99,7 @@ func unverified(a tls.ClientAuthType) tls.ClientAuthType {
 // verify checks a client's certificate.
 func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own tlsstore.KeyMaterial, remote net.Addr) error {
 	if t.settings.Suites != nil && !slices.Contains(t.settings.Suites, cs.CipherSuite) {
-		return fmt.Errorf("the client's cipher suite is not allowed: ssl.ciphersuites does not have %s", tls.CipherSuiteName(cs.CipherSuite))
+		return fmt.Errorf("the client's cipher suite is not allowed: ssl.ciphersuites does not list %s", tls.CipherSuiteName(cs.CipherSuite))
 	}
 	if len(cs.PeerCertificates) == 0 {
 		return nil

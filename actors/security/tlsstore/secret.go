@@ -17,7 +17,7 @@ func ReadSecret(path string) (string, error) {
 		return "", err
 	}
 	if len(data) > maxSecret {
-		return "", fmt.Errorf("more than %d bytes: not a secret", maxSecret)
+		return "", fmt.Errorf("the file is too large for a secret or password: the limit is %d bytes", maxSecret)
 	}
 	if t, err := properties.Decode(data); err == nil && t.IsCleanText() {
 		return properties.TrimSpace(t.Content), nil

@@ -58,7 +58,7 @@ func openStore[T any](s Store, read func(data []byte, password string) ([]T, err
 	if s.PasswordPath != "" {
 		var err error
 		if password, err = ReadSecret(s.PasswordPath); err != nil {
-			return nil, fmt.Errorf("its password: %w", err)
+			return nil, fmt.Errorf("cannot read the store's password: %w", err)
 		}
 	}
 	var data []byte

@@ -89,7 +89,7 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 			case insecure:
 				return fmt.Errorf("%w: the certificate of %q is signed by %v, an insecure signature algorithm", err, c.Subject, c.SignatureAlgorithm)
 			case failed != nil, bytes.Equal(c.RawIssuer, c.RawSubject) && !isAuthority(named):
-				return fmt.Errorf("%w: the trust store has a different certificate of %q than the one in use: if that certificate was reissued, import the new one into the trust store", err, named.Subject)
+				return fmt.Errorf("%w: the trust store has a different certificate of %q than the one that the peer's chain needs: if the certificate was reissued, import the new one into the trust store", err, named.Subject)
 			case !isAuthority(named):
 				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as a CA (keytool -ext bc:c)", err, named.Subject)
 			}

@@ -55,7 +55,7 @@ func (c *context) unwrap(token []byte) ([]byte, error) {
 	header, rest := bytes.Clone(token[:headerSize]), token[headerSize:]
 	size, turned := int(binary.BigEndian.Uint16(header[4:])), int(binary.BigEndian.Uint16(header[6:]))
 	if header[2]&sealed != 0 || size > len(rest) || (header[2]&fromAcceptor != 0) == c.acceptor {
-		return nil, fmt.Errorf("%w: the client or server sent a Kerberos GSS-API message that is encrypted, too short, or has the wrong direction flag", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: cannot accept a Kerberos GSS-API message: it is encrypted, is too short, or has the wrong direction flag", sasl.ErrMalformed)
 	}
 	if len(rest) > 0 {
 		turned %= len(rest)

@@ -107,10 +107,10 @@ func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 		return "", fmt.Errorf("%w: %v", errTicket, err)
 	}
 	if a := &req.Authenticator; a.CRealm != req.Ticket.DecryptedEncPart.CRealm {
-		return "", fmt.Errorf("%w: the ticket's realm differs from the client's", errTicket)
+		return "", fmt.Errorf("%w: the client's realm in the Kerberos ticket differs from the realm in the authenticator", errTicket)
 	}
 	if seen.has(req.EncryptedAuthenticator.Cipher, time.Now()) {
-		return "", fmt.Errorf("%w: the ticket is a replay", errTicket)
+		return "", fmt.Errorf("%w: the Kerberos ticket is a replay of one that this server has already accepted", errTicket)
 	}
 	return name(req.Authenticator.CName, req.Authenticator.CRealm), nil
 }
