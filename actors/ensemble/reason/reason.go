@@ -158,90 +158,90 @@ var table = [kinds]entry{
 	PeerRefused:     {"peer_refused", "server %v: the link is rejected by server %v: %v", ""},
 	PeerUnreachable: {"peer_unreachable", "server %v: %v", ""},
 	NotAMember: {"not_a_member", "this server is not a member of the ensemble",
-		"stop it; to make it a member, run 'troupe ensemble add' or, with ensemble.servers, " +
-			"move the directory troupe in its dataDir and dataLogDir to a safe place and restart it"},
+		"stop it, or add it with 'troupe ensemble add'. If the ensemble uses ensemble.servers, add it by " +
+			"moving the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place and restarting it"},
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
-		"the empty voters may have lost acknowledged writes: start the other voters. " +
-			"If their data are permanently lost, set trustEmptyServers=true on the empty servers for one start"},
+		"the empty voters may have lost acknowledged writes, so start the other voters. " +
+			"If their data is permanently lost, set trustEmptyServers=true on the empty servers for one start"},
 	FormerQuorumLost: {"membership_mismatch", "the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
-		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time; " +
-			"if their data are permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
+		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time. " +
+			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, and this server has no link to it",
 		"compare the membership configuration of both servers, and check the network between them"},
 	Syncing: {"syncing", "the leader has not brought this server up to date yet", ""},
 	LogDiverged: {"log_diverged", "this server has committed writes up to %v, which the ensemble lacks",
-		"the ensemble's data replace these writes, and this server's old data are saved in its dataDir as troupe.before-...; " +
-			"to revert to the old data, see Diverged logs in 'troupe help recovery'"},
+		"it discards these writes and copies the ensemble's data. A copy of its old data is kept in its dataDir as troupe.before-*. " +
+			"To revert to that copy, see Diverged logs in 'troupe help recovery'"},
 	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and a quorum needs both",
 		"start the other voters, or see Diverged logs in 'troupe help recovery'"},
 	DigestMismatch: {"digest_mismatch", "digest mismatch: %v; nothing is deleted",
-		"choose the data to keep; stop all servers, " +
-			"move the directory troupe in the dataDir and dataLogDir of the other servers to a safe place, " +
-			"set trustEmptyServers=true on those for one start, and start all servers"},
+		"decide which servers have the correct data, and stop all servers. " +
+			"On each server with wrong data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, " +
+			"and set trustEmptyServers=true for one start. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
-		"start its servers, or, if it is permanently lost, set trustCopiedData=true in place of follow on all new servers for one start"},
+		"start the old servers. If they are permanently lost, replace the 'follow' setting with trustCopiedData=true on all new servers for one start"},
 	TakeoverIncomplete: {"takeover_incomplete", "this server has copied the data of an Apache ZooKeeper ensemble that has not handed over to it",
-		"set follow again and run 'troupe takeover', or start the servers that have taken over; if the old ensemble is permanently lost, " +
+		"restore the 'follow' setting and run 'troupe takeover', or, if other servers have already taken over, start them. If the old ensemble is permanently lost, " +
 			"set trustCopiedData=true on all new servers for one start"},
-	TakeoverSplitBrain: {"split_brain", "split brain: each of two ensembles has writes that the other lacks: the old ensemble handed over at %v and has accepted a write since (%v); the new ensemble has reached %v",
-		"to keep the new ensemble's writes, stop the old servers, remove follow on the new servers and restart them; " +
-			"to keep the old ensemble's writes, stop the new servers, move %v away on each, and start them"},
+	TakeoverSplitBrain: {"split_brain", "split brain: each of two ensembles has writes that the other lacks. The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
+		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
+			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
 	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and server %v, which may have data, is unreachable",
-		"start it; after initLimit, the ensemble bootstraps without it"},
+		"start it, or the ensemble will bootstrap without it after initLimit"},
 	PeerHasData: {"peer_has_data", "server %v may have data, but runs standalone or with a different membership",
 		"restart it with the membership configuration of this server"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy", "see Only an observer has data in 'troupe help recovery'"},
 	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
-		"start that server; if it has data, nothing is deleted, and both sides report the conflict"},
+		"start that server. If it has data, nothing is deleted, and both sides report the conflict"},
 	StandaloneMember: {"split_brain", "split brain: server %v runs standalone, so its clients do not see this ensemble's data",
 		"stop it, and start it with the membership configuration of this server"},
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
-		"to keep the data of the first, stop the servers of the second ensemble, " +
-			"move the directory troupe in their dataDir and dataLogDir to a safe place, and start them; to keep the data of the second, " +
-			"do the same on all servers of the first ensemble, and set trustEmptyServers=true on them for one start"},
+		"decide which ensemble to keep. Stop all servers of the other ensemble, " +
+			"move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, and start them. " +
+			"If you discard the ensemble that is named first, also set trustEmptyServers=true on its servers for one start"},
 	Starting:          {"starting", "this server does not serve clients yet", ""},
 	Restarting:        {"restarting", "this server is restarting after a failure: %v", ""},
-	ApplyLag:          {"apply_lag", "the tree is at %v, and later log entries have not been applied for %v", ""},
+	ApplyLag:          {"apply_lag", "the data tree is stuck at zxid %v: later log entries have not been applied for %v", ""},
 	DiskStalled:       {"disk_stalled", "%v: a write has hung for %v", ""},
 	DiscoveryFailed:   {"discovery_failed", "ensemble.servers does not resolve: %v", "correct the setting or the DNS record"},
-	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers has no address of this server", "add its address, or set ensemble.address"},
+	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers does not list any address of this server", "add its address, or set ensemble.address"},
 	BootstrapWaiting: {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",
-		"start it; if it is permanently gone, remove it from ensemble.servers and restart this server"},
+		"start it. If it is permanently gone, remove it from ensemble.servers and restart this server"},
 	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
 	StandalonePeerHasData: {"peer_has_data", "%v has standalone data, and is in no ensemble yet",
-		"start it with the same ensemble.servers; if this server has data too, choose the data to keep, " +
-			"move the directory troupe in the dataDir and dataLogDir of the other server to a safe place, and restart that server"},
+		"start it with the same ensemble.servers. If this server has data too, only one copy can be kept: on the server whose data you discard, " +
+			"move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and restart that server"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
-		"start them, or add their addresses to ensemble.servers; this server never bootstraps another ensemble; " +
-			"if all members are permanently lost, see All members are lost in 'troupe help self-managed'"},
+		"start them, or add their addresses to ensemble.servers. This server will not bootstrap a new ensemble. " +
+			"If all members are permanently lost, see All members are lost in 'troupe help self-managed'"},
 	Leaderless: {"no_quorum", "%v belongs to an ensemble that has no leader",
-		"start its other members; if their data are permanently lost, set trustEmptyServers=true on this server for one start"},
+		"start that ensemble's other members. If their data is permanently lost, set trustEmptyServers=true on this server for one start"},
 	JoinPending: {"join_pending", "the leader at %v has not admitted this server yet: %v", ""},
-	BootstrapInterrupted: {"bootstrap_interrupted", "the bootstrap was interrupted, and most of the servers that had agreed to it are missing",
-		"start them with their disks; if those are permanently lost, set trustEmptyServers=true on this server for one start"},
-	MemoryPressure: {"memory_pressure", "this server needs %v percent of its memory",
+	BootstrapInterrupted: {"bootstrap_interrupted", "the bootstrap was interrupted, and most of the servers that took part in it are missing",
+		"start them with their original disks. If the disks are permanently lost, set trustEmptyServers=true on this server for one start"},
+	MemoryPressure: {"memory_pressure", "this server is using %v percent of its memory",
 		"give it more memory, or delete znodes: writes that add data are rejected unless a quorum has free memory"},
-	Fenced: {"split_brain", "split brain: this server is fenced, because another ensemble with its history or its addresses accepts writes (%v); this server's data are kept (%v)",
-		"to join the other ensemble, stop this server, move the directory troupe in its dataDir and dataLogDir to a safe place, " +
-			"and start it with that ensemble's configuration; to keep this server's data instead, see Split brain in 'troupe help self-managed'"},
-	SplitBrain: {"split_brain", "split brain: another ensemble with this one's history or addresses has different data (%v)",
-		"to keep the ensemble that is serving with a quorum, stop the servers of the other, " +
-			"move the directory troupe in their dataDir and dataLogDir to a safe place, " +
-			"and start them with the serving ensemble's configuration; to keep their data instead, " +
+	Fenced: {"split_brain", "split brain: this server is fenced, because another ensemble with the same history or addresses is accepting writes (%v). This server's data is kept (%v)",
+		"to join the other ensemble, stop this server, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, " +
+			"and start it with that ensemble's configuration. To keep this server's data instead, see Split brain in 'troupe help self-managed'"},
+	SplitBrain: {"split_brain", "split brain: another ensemble with the same history or addresses has different data (%v)",
+		"to keep the ensemble that is serving with a quorum, stop the other ensemble's servers, " +
+			"move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, " +
+			"and start them with the serving ensemble's configuration. To keep their data instead, " +
 			"see Split brain in 'troupe help self-managed'"},
-	ConfigSuperseded: {"stale_membership", "this server's data are out of date: %v has a later membership configuration",
-		"start the other members; this server then catches up with their leader; if they are permanently lost, restart this server; if it is their only voter, " +
-			"see A majority has lost its disks in 'troupe help self-managed'"},
-	ProbingForEnsemble: {"probing", "this server checks whether it belongs to an ensemble that is already running", ""},
-	StartAsFollower: {"join_only", "this server is empty and starts as a follower, so it does not bootstrap an ensemble",
-		"add it to the running ensemble, or, for a new ensemble, remove startAsFollower (start_as_follower) on one server"},
-	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once a healthy quorum confirms that it does not need this server: %v",
+	ConfigSuperseded: {"stale_membership", "this server's data is out of date: %v has a newer membership configuration",
+		"start the other members, so that this server can catch up with their leader. If they are permanently lost, restart this server. " +
+			"If this server is the ensemble's only voter, see A majority has lost its disks in 'troupe help self-managed'"},
+	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
+	StartAsFollower: {"join_only", "this server has no data and is configured to start as a follower, so it does not bootstrap an ensemble",
+		"add it to the running ensemble. To bootstrap a new ensemble instead, remove startAsFollower (start_as_follower) on one server"},
+	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once the other servers confirm that they form a healthy quorum without it: %v",
 		"see Automatic repair in 'troupe help reliability'"},
-	LatentCorruption: {"latent_damage", "the scrub has found damaged files, and this server serves from memory: %v",
+	LatentCorruption: {"latent_damage", "the background scrub has found damaged files, and this server keeps serving from memory: %v",
 		"do not restart it; see Background scrub in 'troupe help reliability'"},
 }
 

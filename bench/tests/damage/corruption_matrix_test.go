@@ -183,7 +183,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	if p.OK {
 		c.wantAllWrites(s)
 		if p.Damage != "" {
-			c.awaitStatus(s, "the scrub has found")
+			c.awaitStatus(s, "scrub has found")
 		}
 		return
 	}

@@ -109,7 +109,7 @@ func TestScrub_CorruptLeaderServesUntilOthersCanFormAQuorum(t *testing.T) {
 	_, err = f.WriteAt([]byte("rot"), 100)
 	require.NoError(c.T, err)
 	require.NoError(c.T, f.Close())
-	c.awaitStatus(s, "the scrub has found")
+	c.awaitStatus(s, "scrub has found")
 	c.write(s, 20)
 	wait.Within(c.T, timeout, "the metric shows the damage", func() bool { return c.metric(s, "disk_damaged") == "1" })
 	if n := c.repairs(s); n > 0 {

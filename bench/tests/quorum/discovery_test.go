@@ -147,7 +147,7 @@ func TestDiscovery_StoresHostNamesAndRestartsWithoutDNS(t *testing.T) {
 	m.up(0, 1, 2)
 	m.put(0, mark)
 	m.startWithoutWaiting(3)
-	m.awaitLog(3, "ensemble.servers has no address of this server")
+	m.awaitLog(3, "ensemble.servers does not list any address of this server")
 	m.host("127.0.0.1", "zk4.test.")
 	m.up(3)
 	m.awaitMembership(0, names...)

@@ -45,7 +45,7 @@ func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 	late := dialAny(t, o.addresses(2))
 	for i, s := range h.sites {
 		why := s.awaitUnavailable("two ensembles")
-		for _, part := range []string{late.SessionID().String(), "server 1", "remove follow", "move "} {
+		for _, part := range []string{late.SessionID().String(), "server 1", "remove the 'follow' setting", "move "} {
 			if !strings.Contains(why, part) {
 				t.Errorf("server %d does not say %q: %s", i+1, part, why)
 			}
