@@ -71,7 +71,7 @@ func decodeCurrent(b []byte) (generation, error) {
 		return 0, diskerr.Corruptf("file %s has an invalid header", currentFile)
 	}
 	if version > currentVersion && metadata.IsLaterVersion(b, currentHead) {
-		return 0, fmt.Errorf("%w: file %s of version %d, this version reads %d",
+		return 0, fmt.Errorf("%w: file %s has format version %d, but this release reads only up to version %d",
 			diskerr.ErrNewerFormat, currentFile, version, currentVersion)
 	}
 	state, _, _ := bytes.Cut(rest, []byte("\n"))

@@ -40,7 +40,7 @@ func (h dataDirs) checkMounted() error {
 		case isMountPoint(volume):
 			continue
 		}
-		return diskerr.New(fmt.Sprintf("%s %s lacks the data that belong to those in %s (is that disk mounted?): %s", v.key, volume, v.other, remedy),
+		return diskerr.New(fmt.Sprintf("%s %s is missing its part of this server's data, the rest of which is in %s (is that disk mounted?): %s", v.key, volume, v.other, remedy),
 			diskerr.ErrUnmounted, diskerr.ErrDamaged)
 	}
 	return nil

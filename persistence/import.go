@@ -149,7 +149,7 @@ func RemoveImport(dataDir, dataLogDir string, o Options) error {
 	if p, named, err := h.inUse(); err != nil {
 		return err
 	} else if !named || p != importGeneration {
-		return fmt.Errorf("cannot remove imported data: the data in %s were not imported", h.data)
+		return fmt.Errorf("cannot remove imported data: the data in %s did not come from an import", h.data)
 	}
 	if err := errors.Join(h.files.WriteFile(filepath.Join(h.data, importMarkerFile), nil), h.files.SyncDir(h.data)); err != nil {
 		return err

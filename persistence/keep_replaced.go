@@ -57,7 +57,7 @@ func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
 		return "", err
 	}
 	if len(kept) >= MaxReplacedDataDirs {
-		return "", fmt.Errorf("%s already has %d directories %s%s* with copies of replaced data, which is the limit: remove the copies that you no longer need", data, len(kept), metadata.DirName, before)
+		return "", fmt.Errorf("%s has reached the limit of %d saved copies of replaced data (directories %s%s*): remove the copies that you no longer need", data, len(kept), metadata.DirName, before)
 	}
 	in.aside = NewReplacedDataSuffix(time.Now(), data, log)
 	return in.home.data + in.aside, nil
@@ -90,7 +90,7 @@ func (h dataDirs) moveAside(p generation) error {
 	var suffix string
 	if n, err := fmt.Sscanf(text, asideForm, &old, &suffix); err == nil && n == 2 && old != p && strings.HasPrefix(suffix, before) && !strings.Contains(suffix, "/") {
 		if err := h.move(old, suffix); err != nil {
-			return fmt.Errorf("move replaced data aside: %w", err)
+			return fmt.Errorf("cannot move the replaced data aside: %w", err)
 		}
 	}
 	return errors.Join(h.files.RemoveAll(filepath.Join(h.data, metadata.PendingMoveFile.Name)), h.files.SyncDir(h.data))

@@ -193,7 +193,7 @@ func CheckNoZooKeeperData(dataDir, dataLogDir string) error {
 }
 
 func errZooKeeperData(name string) error {
-	return diskerr.New(fmt.Sprintf("%s is data of an Apache ZooKeeper that has not been imported yet: start a server on it first, which imports it", name), diskerr.ErrUnimportedZooKeeperData)
+	return diskerr.New(fmt.Sprintf("%s is Apache ZooKeeper data that has not been imported yet: start a server on it first, which imports it", name), diskerr.ErrUnimportedZooKeeperData)
 }
 
 // zookeeperFile returns the path of one of ZooKeeper's logs or snapshots in

@@ -27,7 +27,7 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		// Sync the directory: a killed process may have activated a new snapshot and log by a rename that is not
 		// durable yet. A power loss could then undo the rename, and lose every write that is acknowledged from now on.
 		if err := h.files.SyncDir(h.data); err != nil {
-			return nil, nil, wal.Recovery{}, fmt.Errorf("sync data directory %s: %w", h.data, err)
+			return nil, nil, wal.Recovery{}, fmt.Errorf("cannot sync data directory %s: %w", h.data, err)
 		}
 	}
 	s, l, r, err = h.open(p, o)

@@ -222,10 +222,10 @@ func (h dataDirs) replace(prefix string, now time.Time, build func(Directories) 
 		for _, unused := range []string{d.Snapshot, d.Log, h.data + suffix, h.log + suffix} {
 			err = errors.Join(err, os.RemoveAll(unused))
 		}
-		return "", fmt.Errorf("replace the damaged data: %w", err)
+		return "", fmt.Errorf("cannot replace the damaged data: %w", err)
 	}
 	if err := h.use(next); err != nil {
-		return "", fmt.Errorf("replace the damaged data: %w", err)
+		return "", fmt.Errorf("cannot replace the damaged data: %w", err)
 	}
 	return h.data + suffix, errors.Join(h.clear(next), h.removeNames(h.log, watermarkFile))
 }
@@ -323,7 +323,7 @@ func (h dataDirs) pruneQuarantine(due func(dir string) bool) error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("remove quarantined data: %w", err)
+			return fmt.Errorf("cannot remove quarantined data: %w", err)
 		}
 	}
 	return nil

@@ -66,14 +66,14 @@ func (h dataDirs) free() (p generation, err error) {
 func (in *IncomingSnapshot) PutChunk(chunk []byte) error {
 	complete, err := in.chunks.PutChunk(chunk)
 	if err != nil {
-		return fmt.Errorf("receive a snapshot: %w", err)
+		return fmt.Errorf("cannot receive a snapshot: %w", err)
 	}
 	in.received += int64(len(chunk))
 	if !complete {
 		return nil
 	}
 	if err := in.closeState(); err != nil {
-		return fmt.Errorf("receive a snapshot: %w", err)
+		return fmt.Errorf("cannot receive a snapshot: %w", err)
 	}
 	in.complete = true
 	return nil
@@ -83,7 +83,7 @@ func (in *IncomingSnapshot) PutChunk(chunk []byte) error {
 func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
 	err := in.state.Fill(c)
 	if err = errors.Join(err, in.closeState()); err != nil {
-		return fmt.Errorf("store a snapshot: %w", err)
+		return fmt.Errorf("cannot store a snapshot: %w", err)
 	}
 	in.complete = true
 	return nil
@@ -113,11 +113,11 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 		return err
 	}
 	if err := in.noteAside(); err != nil {
-		return fmt.Errorf("switch to a received snapshot: %w", err)
+		return fmt.Errorf("cannot switch to a received snapshot: %w", err)
 	}
 	in.switched = true
 	if err := in.home.use(in.generation); err != nil {
-		return fmt.Errorf("switch to a received snapshot: %w", err)
+		return fmt.Errorf("cannot switch to a received snapshot: %w", err)
 	}
 	return nil
 }

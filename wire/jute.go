@@ -8,7 +8,7 @@ import (
 )
 
 // ErrShort reports that a length in a record is larger than the number of bytes left.
-var ErrShort = errors.New("record is shorter than it declares")
+var ErrShort = errors.New("the record is truncated")
 
 // Encoder appends jute-encoded values (big endian, length-prefixed) to a
 // buffer it owns. The zero value is ready.
@@ -122,7 +122,7 @@ func (d *Decoder) take(n int) []byte {
 		return nil
 	}
 	if n < 0 || n > len(d.buf) {
-		d.fail(fmt.Errorf("%w: %d bytes wanted, %d left", ErrShort, n, len(d.buf)))
+		d.fail(fmt.Errorf("%w: a field needs %d bytes, but only %d are left", ErrShort, n, len(d.buf)))
 		return nil
 	}
 	b := d.buf[:n:n]
@@ -188,7 +188,7 @@ func (d *Decoder) Count(min int) int {
 		return 0
 	}
 	if n > len(d.buf)/min {
-		d.fail(fmt.Errorf("%w: vector of %d in %d bytes", ErrShort, n, len(d.buf)))
+		d.fail(fmt.Errorf("%w: a list declares %d elements, but only %d bytes are left", ErrShort, n, len(d.buf)))
 		return 0
 	}
 	return n

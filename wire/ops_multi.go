@@ -18,7 +18,7 @@ var multiOps = []operation{
 
 // ErrNullACL reports that the ACL of a create in a multi is null, and not just empty. ZooKeeper refuses
 // such a request before it assigns a zxid.
-var ErrNullACL = errors.New("null ACL in a multi")
+var ErrNullACL = errors.New("an operation in a multi request has a null ACL")
 
 // Multi is an atomic batch of writes: all of them are applied, or none.
 type Multi struct{ Ops []Request }
@@ -84,7 +84,7 @@ func (d *Decoder) multiOps(read bool) []Request {
 			return ops
 		}
 		if !op.inMulti(read) {
-			d.err = fmt.Errorf("%v cannot be part of a multi", op)
+			d.err = fmt.Errorf("the operation %v cannot be part of a multi request", op)
 			return nil
 		}
 		r := op.row().request()

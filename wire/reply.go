@@ -28,7 +28,7 @@ func noBody() decodedBody { return nil }
 func DecodeReply(op OpCode, d *Decoder) (Body, error) {
 	b := d.body(op)
 	if d.err != nil {
-		return nil, fmt.Errorf("reply to %v: %w", op, d.err)
+		return nil, fmt.Errorf("cannot decode the reply to %v: %w", op, d.err)
 	}
 	return b, nil
 }
@@ -252,7 +252,7 @@ func (r *MultiReply) decode(d *Decoder) {
 		case op.inMulti(true):
 			r.Results = append(r.Results, Result{Op: op, Body: d.body(op)})
 		default:
-			d.fail(fmt.Errorf("%v in a multi's reply", op))
+			d.fail(fmt.Errorf("the reply to a multi request contains the unexpected operation %v", op))
 		}
 	}
 }

@@ -112,7 +112,7 @@ func (f File) Write(h Dir, text string) error {
 		err = h.files.SyncDir(h.data)
 	}
 	if err != nil {
-		return fmt.Errorf("store %s: %w", f.what, err)
+		return fmt.Errorf("cannot store %s: %w", f.what, err)
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
 		key, value := it.Key(), it.Value()
 		if !stateKey(key) {
 			defer it.Release()
-			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("state key %x", key))
+			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("the snapshot has the invalid key %x", key))
 		}
 		if len(b) > chunkHead && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
 			e.next = append(e.next[:0], key...)

@@ -34,7 +34,7 @@ func (e *Export) Sessions(visit func(id int64, value []byte) error) error {
 	defer it.Release()
 	for it.Next() {
 		if !stateKey(it.Key()) {
-			return diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("state key %x", it.Key()))
+			return diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("the snapshot has the invalid key %x", it.Key()))
 		}
 		if err := visit(int64(binary.BigEndian.Uint64(it.Key()[1:])), it.Value()); err != nil {
 			return err

@@ -54,7 +54,7 @@ func (r *Receiver) PutChunk(chunk []byte) (complete bool, err error) {
 func (c decodedChunk) lastKey(after []byte) ([]byte, error) {
 	for key := range chunkEntries(c.entries) {
 		if string(key) <= string(after) {
-			return nil, fmt.Errorf("chunk %d: %w", c.number, diskerr.Corruptf("key %x after %x", key, after))
+			return nil, fmt.Errorf("chunk %d: %w", c.number, diskerr.Corruptf("keys are out of order: key %x comes after %x", key, after))
 		}
 		after = key
 	}

@@ -59,7 +59,7 @@ func ReadBackupRecord(r io.Reader, last wire.Zxid) (schema.Entry, error) {
 	var head [backupRecordHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			err = fmt.Errorf("%w after %v: the backup's log is truncated, and the rest of a record is missing", diskerr.ErrDamaged, last)
+			err = fmt.Errorf("%w after %v: the backup's transaction log is truncated in the middle of a record", diskerr.ErrDamaged, last)
 		}
 		return schema.Entry{}, err
 	}
@@ -72,7 +72,7 @@ func ReadBackupRecord(r io.Reader, last wire.Zxid) (schema.Entry, error) {
 	e.Data = data.Bytes()
 	sum := crc32.Update(crc32.Checksum(head[:12], ldb.Castagnoli), ldb.Castagnoli, e.Data)
 	if err != nil || sum != binary.BigEndian.Uint32(head[12:]) || e.Zxid <= last {
-		return schema.Entry{}, fmt.Errorf("%w after %v: a record of %d bytes does not match its checksum", diskerr.ErrDamaged, last, n)
+		return schema.Entry{}, fmt.Errorf("%w after %v: a record of %d bytes in the backup's transaction log does not match its checksum", diskerr.ErrDamaged, last, n)
 	}
 	return e, nil
 }

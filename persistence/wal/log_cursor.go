@@ -24,7 +24,7 @@ func (l *Log) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	}
 	defer v.release()
 	if from <= v.low.zxid {
-		return nil, fmt.Errorf("read the log from %s: %w up to %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
+		return nil, fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
 	}
 	var es []schema.Entry
 	for size := 0; size < maxBytes || len(es) == 0; {

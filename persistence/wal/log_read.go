@@ -23,7 +23,7 @@ func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	}
 	defer v.release()
 	if 0 < from && from <= v.low.zxid {
-		return fmt.Errorf("read the log from %s: %w up to %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
+		return fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
 	}
 	for {
 		if l.db.IsClosed() {

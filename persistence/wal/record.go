@@ -63,11 +63,11 @@ func recordSum(key, rest []byte) uint32 {
 // decodeRecord checks and decodes one record. Its data aliases value.
 func decodeRecord(key, value []byte) (record, error) {
 	if len(key) != recordKeyLen || key[0] != prefixRecord {
-		return record{}, diskerr.Corruptf("log key %x", key)
+		return record{}, diskerr.Corruptf("the log has the invalid key %x", key)
 	}
 	z := zxidOfKey(key)
 	if len(value) < recordHeader {
-		return record{}, diskerr.Corruptf("record %s of %d bytes", z, len(value))
+		return record{}, diskerr.Corruptf("record %s has only %d bytes, which is less than its header", z, len(value))
 	}
 	if recordSum(key, value[4:]) != binary.BigEndian.Uint32(value) {
 		return record{}, diskerr.Corruptf("record %s does not match its checksum", z)

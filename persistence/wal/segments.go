@@ -289,7 +289,7 @@ func (l *Log) removeSegment(dir string) error {
 		err = l.files().SyncDir(l.db.Dir)
 	}
 	if err != nil {
-		return fmt.Errorf("remove the log's segment %s: %w", dir, err)
+		return fmt.Errorf("cannot remove the log segment %s: %w", dir, err)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func FindFiles(dataDir, dataLogDir string) (*Files, error) {
 	for i := 1; i < len(f.logs); i++ {
 		if f.logs[i].zxid == f.logs[i-1].zxid {
 			return nil, &FileError{File: f.logs[i].path, Offset: -1, Problem: "another log begins with the same transaction, " + f.logs[i-1].path,
-				Remedy: "move the log away that is not this server's"}
+				Remedy: "move away whichever of the two logs does not belong to this server"}
 		}
 	}
 	return f, f.readNumbers()
@@ -137,7 +137,7 @@ func (f *Files) readNumber(name string, base, bits int) (uint64, error) {
 	n, err := strconv.ParseUint(strings.TrimSpace(string(b)), base, bits)
 	if err != nil {
 		return 0, &FileError{File: path, Offset: 0, Problem: fmt.Sprintf("the file contains %.20q, which is not a number", b),
-			Remedy: "write the number into it that this file has on the other servers; or, if this server was never part of an ensemble, remove it"}
+			Remedy: "copy the number from the same file on another server; or, if this server was never part of an ensemble, remove it"}
 	}
 	return n, nil
 }

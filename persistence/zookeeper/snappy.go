@@ -85,7 +85,7 @@ func (u *snappyReader) next() error {
 		return cutShort(err)
 	}
 	if size, err := snappy.DecodedLen(u.packed); err != nil || size > maxBlock {
-		return fmt.Errorf("a block cannot be uncompressed: %w", snappy.ErrCorrupt)
+		return fmt.Errorf("cannot decompress a block of the snappy-compressed file: %w", snappy.ErrCorrupt)
 	}
 	var err error
 	u.block, err = snappy.Decode(u.block[:cap(u.block)], u.packed)

@@ -121,7 +121,7 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 		z.ACL, r.lacking[path] = &nobody, struct{}{}
 	}
 	if !r.insert(path, z) {
-		s.err = fmt.Errorf("the parent of %.100q is missing", path)
+		s.err = fmt.Errorf("the snapshot contains the znode %.100q, but its parent is missing", path)
 	}
 }
 

@@ -59,7 +59,7 @@ func decodeTxn(b []byte) (*Txn, error) {
 		return nil, fmt.Errorf("transaction %v: %w", t.Zxid, err)
 	}
 	if d.Err() != nil {
-		return nil, fmt.Errorf("transaction %v of type %d: %w", t.Zxid, t.Type, d.Err())
+		return nil, fmt.Errorf("cannot decode ZooKeeper transaction %v (type %d): %w", t.Zxid, t.Type, d.Err())
 	}
 	if d.Left() >= digestBytes && d.Int32() == digestVersion {
 		t.Digest, t.HasDigest = uint64(d.Int64()), true
@@ -115,7 +115,7 @@ func (t *Txn) multi(d *wire.Decoder) error {
 		case err != nil:
 			return err
 		case part.Err() != nil && !failed && d.Err() == nil:
-			return fmt.Errorf("operation of type %d: %w", kind, part.Err())
+			return fmt.Errorf("cannot decode an operation (type %d) in a multi transaction: %w", kind, part.Err())
 		case changes:
 			t.Ops = append(t.Ops, op)
 		}

@@ -111,7 +111,7 @@ func relayedOp(kind wire.OpCode, d *wire.Decoder) (wire.Request, error) {
 	case wire.OpCheck:
 		return &wire.Check{Path: rooted(path), Version: -1}, nil
 	}
-	return nil, fmt.Errorf("a transaction of type %d is not known", kind)
+	return nil, fmt.Errorf("cannot convert a ZooKeeper transaction: its type, %d, is not known", kind)
 }
 
 // members returns the ids of the servers that an ensemble's configuration lists.

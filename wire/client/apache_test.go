@@ -114,7 +114,7 @@ func otherCalls(t *testing.T, c *Conn) {
 	note(c.Delete(ctx, "/a", AnyVersion), c.Delete(ctx, "/b", AnyVersion))
 	expect(t, got, "[{31 {world anyone}}] <nil>", "1 <nil>", "<nil>", "[{ip 127.0.0.1} {digest user}] <nil>",
 		"3 <nil>", "<nil>", "<nil> checkWatches /a/t: No such watcher", "<nil> removeWatches /a: No such watcher",
-		"/b 2 <nil>", "multi, operation 1: BadVersion", "3 NoNode <nil>", "[config quota] <nil>", "<nil>",
+		"/b 2 <nil>", "operation 1 of the multi failed: BadVersion", "3 NoNode <nil>", "[config quota] <nil>", "<nil>",
 		"delete /a: Directory not empty <nil>")
 }
 

@@ -47,7 +47,7 @@ func ask[B wire.Body](ctx context.Context, a API, req wire.Request, path string)
 	}
 	body, ok := b.(B)
 	if !ok {
-		return body, withRequest(req, path, fmt.Errorf("%w: answered by %T", ErrProtocol, b))
+		return body, withRequest(req, path, fmt.Errorf("%w: the server's reply has the unexpected type %T", ErrProtocol, b))
 	}
 	return body, nil
 }
@@ -164,7 +164,7 @@ func (a API) Multi(ctx context.Context, ops ...wire.Request) ([]wire.Result, err
 	}
 	for i, res := range r.Results {
 		if res.Err != wire.OK && res.Err != wire.RuntimeInconsistency {
-			return r.Results, fmt.Errorf("multi, operation %d: %w", i, res.Err)
+			return r.Results, fmt.Errorf("operation %d of the multi failed: %w", i, res.Err)
 		}
 	}
 	return r.Results, nil

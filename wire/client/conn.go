@@ -152,7 +152,7 @@ func readAnswer(socket io.Reader, to string, maxSize uint32) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxSize {
-		return nil, fmt.Errorf("%w: answer to %s of %d bytes", ErrProtocol, to, n)
+		return nil, fmt.Errorf("%w: the server's answer to %s has an invalid length of %d bytes", ErrProtocol, to, n)
 	}
 	frame := make([]byte, n)
 	if _, err := io.ReadFull(socket, frame); err != nil {

@@ -20,7 +20,7 @@ var (
 	ErrProtocol = errors.New("protocol violation")
 	// ErrTooLong is returned by Keeper's list operations if the reply exceeds Options.MaxFrame. The connection stays
 	// open, so that the caller can retry with a lower limit.
-	ErrTooLong = errors.New("reply too long")
+	ErrTooLong = errors.New("the server's reply exceeds the client's size limit")
 	// ErrClosed is the reason when the client itself has closed the connection.
 	ErrClosed = errors.New("connection closed by the application")
 )

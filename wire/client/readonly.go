@@ -14,7 +14,7 @@ const (
 )
 
 // errMoving is the reason for closing the connection to a read-only server once a read-write server is found.
-var errMoving = errors.New("another server takes writes")
+var errMoving = errors.New("leaving a read-only server for a server that accepts writes")
 
 // seekReadWrite runs while conn is connected to a read-only server. When it finds a read-write server, it closes conn,
 // and the Session connects to that server next.

@@ -111,7 +111,7 @@ func (c *Conn) readFrame(in *bufio.Reader) error {
 		return c.skip(in, size)
 	}
 	if size < wire.ReplyHeaderSize || size > c.opts.MaxFrame {
-		return fmt.Errorf("%w: frame of %d bytes", ErrProtocol, size)
+		return fmt.Errorf("%w: the server sent a frame with an invalid length of %d bytes", ErrProtocol, size)
 	}
 	if 4+size > readBuffer {
 		frame := make([]byte, 4+size)
@@ -163,7 +163,7 @@ func (c *Conn) handle(frame []byte) error {
 	if header.Xid == wire.XidWatchEvent {
 		event := d.WatchEvent()
 		if err := d.Err(); err != nil {
-			return fmt.Errorf("%w: watch event: %w", ErrProtocol, err)
+			return fmt.Errorf("%w: cannot decode a watch event: %w", ErrProtocol, err)
 		}
 		event.Path, event.Zxid = stripPath(c.opts.Chroot, event.Path), header.Zxid
 		c.opts.OnEvent(*event)
@@ -200,7 +200,7 @@ func (c *Conn) take(xid wire.Xid) (call, error) {
 			return a, nil
 		}
 	}
-	return call{}, fmt.Errorf("%w: reply to xid %d, which is not the next awaited", ErrProtocol, xid)
+	return call{}, fmt.Errorf("%w: the server's reply to xid %d is out of order", ErrProtocol, xid)
 }
 
 // fifo is a queue of pending calls, implemented as a growing ring buffer.

@@ -84,14 +84,14 @@ func exchange(socket net.Conn, xid wire.Xid, request wire.Request) (*wire.Decode
 	if _, err := socket.Write(e.Bytes()); err != nil {
 		return nil, err
 	}
-	frame, err := readAnswer(socket, "a login", maxSASLReply)
+	frame, err := readAnswer(socket, "a SASL request", maxSASLReply)
 	if err != nil {
 		return nil, err
 	}
 	d := wire.NewDecoder(frame)
 	switch h := d.ReplyHeader(); {
 	case d.Err() != nil || h.Xid != xid:
-		return nil, fmt.Errorf("%w: the answer to a login is wrong", ErrProtocol)
+		return nil, fmt.Errorf("%w: the server's reply to a SASL request is malformed or has the wrong xid", ErrProtocol)
 	case h.Err != wire.OK:
 		return nil, fmt.Errorf("%w: %w", ErrLogin, h.Err)
 	}

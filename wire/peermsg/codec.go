@@ -41,7 +41,7 @@ func signed[T ~int32 | ~int64](c *coder, v *T) {
 	if n := c.u.Int64(); int64(T(n)) == n {
 		*v = T(n)
 	} else {
-		c.fail(fmt.Errorf("number %d does not fit", n))
+		c.fail(fmt.Errorf("the value %d is out of range for its field", n))
 	}
 }
 
@@ -140,7 +140,7 @@ func (c *coder) record(v *schema.Record) {
 func (m *Notification) code(c *coder) {
 	number(c, &m.State)
 	if m.State > Observing {
-		c.fail(fmt.Errorf("state %d", m.State))
+		c.fail(fmt.Errorf("unknown election state %d", m.State))
 	}
 	c.bool(&m.Voter)
 	c.server(&m.Leader)

@@ -168,16 +168,16 @@ func flag(b bool) uint64 {
 // UnpackHello decodes a Hello. The result shares no memory with b.
 func UnpackHello(b []byte) (Hello, error) {
 	if len(b) > MaxHelloBytes {
-		return Hello{}, fmt.Errorf("hello: %d bytes are over %d", len(b), MaxHelloBytes)
+		return Hello{}, fmt.Errorf("the handshake message has %d bytes, which exceeds the limit of %d", len(b), MaxHelloBytes)
 	}
 	u := pack.NewReader(b)
 	n := u.Array(1)
 	if format := u.Uint64(); u.Err() == nil && (format != helloFormat || n < helloFields) {
-		u.Fail(fmt.Errorf("format %d with %d elements", format, n))
+		u.Fail(fmt.Errorf("unsupported handshake format: version %d with %d fields", format, n))
 	}
 	h := Hello{Server: unpackServerID(u.Uint64()), ProcessID: u.Uint64(), ClusterID: u.String()}
 	if len(h.ClusterID) > maxClusterIDBytes {
-		u.Fail(errors.New("the ensemble's id is too long"))
+		u.Fail(errors.New("the peer's cluster id is too long"))
 	}
 	h.Members = readMembers(u)
 	for _, v := range [...]*VersionRange{&h.LinkVersions, &h.RecordVersions, &h.ClusterVersions} {
@@ -202,14 +202,14 @@ func UnpackHello(b []byte) (Hello, error) {
 		h.SplitBrainInfo = readLineage(u)
 	}
 	if len(h.StoredData.ClusterID) > maxClusterIDBytes {
-		u.Fail(errors.New("the id of the ensemble that its data are of is too long"))
+		u.Fail(errors.New("the cluster id of the peer's stored data is too long"))
 	}
 	err := u.Err()
 	if n == helloFields || n == helloWithAddress || n == helloGroups || n == helloWithSettings || n == helloWithStoredData || n == helloRestore {
 		err = u.End()
 	}
 	if err != nil {
-		return Hello{}, fmt.Errorf("hello: %w", err)
+		return Hello{}, fmt.Errorf("invalid handshake message: %w", err)
 	}
 	return h, nil
 }
@@ -217,7 +217,7 @@ func UnpackHello(b []byte) (Hello, error) {
 func readSettings(u *pack.Reader) (all []Setting) {
 	n := u.Array(1)
 	if n%2 != 0 {
-		u.Fail(fmt.Errorf("%d elements in the list of settings", n))
+		u.Fail(fmt.Errorf("the list of settings must consist of pairs, but has %d elements", n))
 		return nil
 	}
 	for range n / 2 {
@@ -229,7 +229,7 @@ func readSettings(u *pack.Reader) (all []Setting) {
 func readMembers(u *pack.Reader) []Member {
 	n := u.Array(1)
 	if n%2 != 0 {
-		u.Fail(fmt.Errorf("%d elements in the list of members", n))
+		u.Fail(fmt.Errorf("the list of members must consist of pairs, but has %d elements", n))
 		return nil
 	}
 	var members []Member

@@ -440,7 +440,7 @@ func UnpackMessage(b []byte) (PeerMessage, error) {
 	kind := u.Uint64()
 	var m PeerMessage
 	if fresh := newMessages[kind]; fresh == nil {
-		u.Fail(fmt.Errorf("kind %d", kind))
+		u.Fail(fmt.Errorf("unknown message type %d", kind))
 	} else {
 		m = fresh()
 		m.code(&coder{u: u})

@@ -91,7 +91,7 @@ func (c NodeInfo) Pack() []byte {
 func ReadNodeInfo(r io.Reader) (c NodeInfo, err error) {
 	limited := &io.LimitedReader{R: r, N: MaxNodeInfoBytes}
 	if err = json.NewDecoder(limited).Decode(&c); err != nil && limited.N <= 0 {
-		err = errors.New("it is too long")
+		err = errors.New("the node info message exceeds the size limit")
 	}
 	return c, err
 }

@@ -126,7 +126,7 @@ func readIdentities(u *pack.Reader) []wire.ID {
 		ids := make([]wire.ID, n)
 		for i := range ids {
 			if f := u.Array(1); u.Err() == nil && f != idFields {
-				u.Fail(fmt.Errorf("id of %d fields", f))
+				u.Fail(fmt.Errorf("a client identity has an unexpected number of fields: %d", f))
 			}
 			ids[i] = wire.ID{Scheme: u.String(), ID: u.String()}
 		}

@@ -156,7 +156,7 @@ func readACL(u *pack.Reader) *[]wire.ACL {
 	acl := make([]wire.ACL, u.Array(4))
 	for i := range acl {
 		if f := u.Array(1); u.Err() == nil && f != aclFields {
-			u.Fail(fmt.Errorf("ACL of %d fields", f))
+			u.Fail(fmt.Errorf("an ACL entry has an unexpected number of fields: %d", f))
 		}
 		acl[i] = wire.ACL{Perms: wire.Perm(u.Int32()), ID: wire.ID{Scheme: u.String(), ID: u.String()}}
 	}

@@ -19,9 +19,9 @@ var (
 	ErrUnmounted               = errors.New("not mounted")
 	ErrNewerFormat             = errors.New("newer format")
 	ErrDiskFull                = errors.New("disk full")
-	ErrWriteFailed             = errors.New("stopped after a failed write")
+	ErrWriteFailed             = errors.New("storage is stopped after a failed disk write")
 	ErrLogTrimmed              = errors.New("trimmed")
-	ErrUnimportedZooKeeperData = errors.New("data of Apache ZooKeeper")
+	ErrUnimportedZooKeeperData = errors.New("the directory contains Apache ZooKeeper data that has not been imported")
 	ErrClosed                  = errors.New("closed")
 )
 
@@ -104,7 +104,7 @@ func WrapOpen(dir string, err error) error {
 	case IsCorrupted(err):
 		return NewDamageError(dir, err)
 	}
-	return fmt.Errorf("open data directory %s: %w", dir, err)
+	return fmt.Errorf("cannot open data directory %s: %w", dir, err)
 }
 
 // WrapRead classifies an error from reading dir as one of this package's sentinel errors. A file that vanishes
@@ -113,7 +113,7 @@ func WrapRead(dir string, err error) error {
 	if IsCorrupted(err) || errors.Is(err, os.ErrNotExist) {
 		return NewDamageError(dir, err)
 	}
-	return fmt.Errorf("read data directory %s: %w", dir, err)
+	return fmt.Errorf("cannot read data directory %s: %w", dir, err)
 }
 
 // IsDiskFull reports whether err is ENOSPC or EDQUOT: the disk is full, or a quota is exceeded.
@@ -133,7 +133,7 @@ func IsCorrupted(err error) bool {
 }
 
 // ErrCorrupt is wrapped by every corruption error that this package's own checks detect.
-var ErrCorrupt = errors.New("bad bytes")
+var ErrCorrupt = errors.New("corrupt data")
 
 // Corruptf returns an ErrCorrupt with a formatted message.
 func Corruptf(format string, args ...any) error {

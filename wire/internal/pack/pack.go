@@ -185,7 +185,7 @@ func (u *Reader) Uint(max uint64) uint64 {
 		u.Fail(err)
 	}
 	if v > max {
-		u.Fail(fmt.Errorf("number %d is over %d", v, max))
+		u.Fail(fmt.Errorf("the encoded value %d exceeds the field's maximum of %d", v, max))
 		return 0
 	}
 	return v
@@ -204,7 +204,7 @@ func (u *Reader) Int(min, max int64) int64 {
 		u.Fail(err)
 	}
 	if v < min || v > max {
-		u.Fail(fmt.Errorf("number %d is not in [%d, %d]", v, min, max))
+		u.Fail(fmt.Errorf("the encoded value %d is outside the field's range of %d to %d", v, min, max))
 		return 0
 	}
 	return v
@@ -224,7 +224,7 @@ func (u *Reader) Uint64() uint64 { return u.Uint(math.MaxUint64) }
 func (u *Reader) length(n int, err error, min int) int {
 	u.Fail(err)
 	if u.err == nil && n > u.in.Len()/min {
-		u.Fail(fmt.Errorf("%w: %d declared, %d bytes left", wire.ErrShort, n, u.in.Len()))
+		u.Fail(fmt.Errorf("%w: a field declares a length of %d, but only %d bytes are left", wire.ErrShort, n, u.in.Len()))
 	}
 	if u.err != nil {
 		return 0
@@ -286,18 +286,18 @@ func (u *Reader) Array(min int) int {
 // ReadHeader reads and checks the array length and the format version with which every encoded value starts.
 func (u *Reader) ReadHeader(want int, version uint64) {
 	if n := u.Array(1); u.err == nil && n < 1 {
-		u.Fail(fmt.Errorf("%w: empty array", wire.ErrShort))
+		u.Fail(fmt.Errorf("%w: it is an empty array, without a format version", wire.ErrShort))
 	} else if v := u.Uint64(); u.err == nil && v > version {
-		u.Fail(fmt.Errorf("%w: version %d, this one reads up to %d", wire.ErrNewerVersion, v, version))
+		u.Fail(fmt.Errorf("%w: the data has format version %d, but this release reads only up to version %d", wire.ErrNewerVersion, v, version))
 	} else if u.err == nil && (v == 0 || n != want) {
-		u.Fail(fmt.Errorf("version %d in an array of %d, %d expected", v, n, want))
+		u.Fail(fmt.Errorf("invalid record header: format version %d with %d fields, want a version above 0 with %d fields", v, n, want))
 	}
 }
 
 // End releases the Reader, and returns the first decoding error, or an error if unread bytes remain.
 func (u *Reader) End() error {
 	if u.err == nil && u.in.Len() > 0 {
-		u.Fail(fmt.Errorf("%d bytes left over", u.in.Len()))
+		u.Fail(fmt.Errorf("%d unexpected bytes follow the end of the record", u.in.Len()))
 	}
 	err := u.err
 	u.Release()
