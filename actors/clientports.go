@@ -31,7 +31,7 @@ func openClientPorts(cfg *config.Config, log zerolog.Logger) (d clientPorts, err
 	s := &cfg.Secure
 	if s.TLSEnabled() {
 		if d.tlsPolicy, err = tlsserver.Open(s.Settings, "certificates for clients", log); err != nil {
-			return d, fmt.Errorf("TLS for clients: %w", err)
+			return d, fmt.Errorf("cannot set up TLS for clients: %w", err)
 		}
 	}
 	if !s.Only {

@@ -148,8 +148,8 @@ func (c *Controller) refuse(refusedClient *client, percent int64, now time.Durat
 		r := refusedClient.held.largest()
 		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", refusedClient.id).Stringer("resource", r).
 			Int64("count", refusedClient.held[r].Count).Int64("bytes", refusedClient.held[r].Bytes).Int64("percent", percent).
-			Msg("memory is low: the server refuses new watches, ephemerals or sessions to the client that uses the most memory (see the field holder), " +
-				"and other clients are not affected; fix or restart that application (see troupe top), or give the server more memory")
+			Msg("memory is low, so the client that uses the most memory cannot create new watches, ephemeral znodes or sessions. " +
+				"Other clients are not affected. Fix or restart that client (see 'troupe top'), or give the server more memory")
 	}
 }
 

@@ -38,7 +38,7 @@ var kinds = func() map[string]*faults {
 // CheckKind returns an error unless kind is a kind of actor, or KindPeerMessage.
 func CheckKind(kind string) error {
 	if kinds[kind] == nil {
-		return fmt.Errorf("kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+		return fmt.Errorf("unknown fault kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	}
 	return nil
 }

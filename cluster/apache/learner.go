@@ -181,7 +181,7 @@ func (l *Learner) heard(p Received) {
 	case peermsg.PacketSync:
 		l.synced()
 	default:
-		l.end(false, "the leader sent a packet of type %d", p.Kind)
+		l.end(false, "the old ZooKeeper leader sent an unexpected packet (type %d)", p.Kind)
 	}
 }
 
@@ -204,13 +204,13 @@ func (l *Learner) greeted(epoch wire.Epoch) {
 func (l *Learner) onSyncMode(p Received) {
 	switch {
 	case l.phase != awaitingSyncMode:
-		l.end(false, "the leader sent a packet of type %d too late", p.Kind)
+		l.end(false, "the old ZooKeeper leader sent a packet (type %d) that is valid only at the start of synchronization", p.Kind)
 		return
 	case p.Kind == peermsg.PacketSnap:
 		l.end(true, "the leader's log does not reach back to %v", l.last)
 		return
 	case p.Kind == peermsg.PacketTrunc && p.Zxid < l.committed:
-		l.end(true, "the leader does not have what followed %v, which is committed here", p.Zxid)
+		l.end(true, "the leader lacks the transactions after zxid %v, which this server has committed", p.Zxid)
 		return
 	case p.Kind == peermsg.PacketTrunc:
 		for len(l.queue) > 0 && l.queue[len(l.queue)-1].Zxid > p.Zxid {

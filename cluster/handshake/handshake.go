@@ -63,14 +63,14 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 		if theirs == node.ImportedClusterID {
 			imported, other = other, imported
 		}
-		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, but %s belongs to an ensemble that was started without the imported data and has data of its own. "+
-			"To have %[1]s join that ensemble, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again. "+
-			"To keep the imported data instead, stop all servers, move the directory troupe away on each server that lacks the imported data, and start all servers", imported, other)
+		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, but %s belongs to an ensemble with different data. "+
+			"To discard the imported data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place on %[1]s, and restart it. "+
+			"To keep the imported data, stop all servers, move that subdirectory away on each server that lacks the imported data, and start all servers", imported, other)
 	}
 	err := fmt.Errorf("server %d belongs to another ensemble: its cluster id is %s, and this server's is %s", peer.Server, theirs, own)
 	if strings.HasPrefix(own, node.ImportedClusterID) && strings.HasPrefix(theirs, node.ImportedClusterID) {
-		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. If a restore has left out one server, stop that server, restore the same backup there, and start it again. "+
-			"To keep that server's data instead, stop all other servers, move the directory troupe in their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
+		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. If one server was missed during a restore, stop it, restore the same backup on it, and start it again. "+
+			"To keep that server's data instead, stop all other servers, move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
 	}
 	return err
 }

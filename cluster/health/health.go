@@ -226,11 +226,11 @@ func (r Report) CanStop(id wire.ServerID) error {
 	case m.SafeToStop:
 		return nil
 	case r.Standalone:
-		return fmt.Errorf("server %d is standalone, so stopping it is an outage", id)
+		return fmt.Errorf("server %d is standalone, so stopping it causes an outage", id)
 	case len(r.Problems) == 0:
-		return fmt.Errorf("the other voters are not a quorum without server %d", id)
+		return fmt.Errorf("stopping server %d would leave the ensemble without a quorum", id)
 	}
-	return fmt.Errorf("the other voters are not a quorum without server %d: %s", id, strings.Join(r.Problems, "; "))
+	return fmt.Errorf("stopping server %d would leave the ensemble without a quorum: %s", id, strings.Join(r.Problems, "; "))
 }
 
 // CanFinalizeUpgrade returns nil if all members serve clients and support a cluster version, and otherwise the reason.

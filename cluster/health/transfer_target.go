@@ -28,7 +28,7 @@ func (r Report) LeadershipTransferTarget(want wire.ServerID) (wire.ServerID, err
 		return wire.Nobody, fmt.Errorf("server %d is not a member of the ensemble", want)
 	case m.Leader:
 	case !m.Voter:
-		return wire.Nobody, fmt.Errorf("server %d is an observer", want)
+		return wire.Nobody, fmt.Errorf("server %d is an observer, so it cannot become the leader", want)
 	case m.State != Serving:
 		return wire.Nobody, errors.New(m.problem())
 	case leader.MaxClusterVersion < schema.ClusterVersionLeaderTransfer:
@@ -47,7 +47,7 @@ func (r Report) leastLagging() (wire.ServerID, error) {
 		}
 	}
 	if best == nil {
-		return wire.Nobody, errors.New("there is no other healthy voter")
+		return wire.Nobody, errors.New("there is no other healthy voter to transfer leadership to")
 	}
 	return best.ID, nil
 }

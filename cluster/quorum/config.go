@@ -101,7 +101,7 @@ func ParseConfig(text string) (c Config, err error) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if IsGroupKey(key) {
 			if err := c.Groups.Set(key, value); err != nil {
-				return c, fmt.Errorf("%q in the membership: %w", line, err)
+				return c, fmt.Errorf("invalid line %q in the membership: %w", line, err)
 			}
 		}
 		number, isServer := strings.CutPrefix(key, "server.")
@@ -110,7 +110,7 @@ func ParseConfig(text string) (c Config, err error) {
 		}
 		id, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
-			return c, fmt.Errorf("%q in the membership: %w", line, err)
+			return c, fmt.Errorf("invalid line %q in the membership: %w", line, err)
 		}
 		address, _, _ := strings.Cut(value, ";")
 		if strings.HasSuffix(address, ":observer") {

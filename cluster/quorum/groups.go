@@ -53,7 +53,7 @@ func (g *Groups) Set(key, value string) error {
 			return wire.MarshallingError.Because("want server ids separated by colons, as in 1:2:3")
 		}
 		if _, twice := g.Of[wire.ServerID(id)]; twice {
-			return fmt.Errorf("server %d is in several groups", id)
+			return fmt.Errorf("server %d is in several groups: list it in only one group.N line", id)
 		}
 		g.Of[wire.ServerID(id)] = n
 	}
@@ -75,7 +75,7 @@ func (g Groups) CheckAllVotersGrouped(voters []wire.ServerID) error {
 	}
 	for _, id := range voters {
 		if _, ok := g.Of[id]; !ok {
-			return fmt.Errorf("server %d is in no group", id)
+			return fmt.Errorf("server %d is in no group: when groups are used, every voter must be listed in a group.N line", id)
 		}
 	}
 	return nil
@@ -88,7 +88,7 @@ func (g Groups) CheckQuorumPossible(voters []wire.ServerID) error {
 		all[id] = true
 	}
 	if g.IsHierarchical() && !g.quorum(voters).IsQuorum(all) {
-		return errors.New("even all voters together are no quorum: too few groups have a voter with a weight above 0")
+		return errors.New("no quorum is possible, even with all voters running: too few groups have a voter with a weight above 0")
 	}
 	return nil
 }

@@ -57,8 +57,8 @@ func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
 // conflict returns the error for a restored server that meets a server with live data. Neither of the remedies that it
 // names discards the live data.
 func conflict(restored, live peermsg.Hello, liveHas string) error {
-	return fmt.Errorf("server %d %s; %s. Nothing is replaced. To keep the data of server %d, undo the restore on server %[1]d. "+
-		"To go back to the backup instead, stop every server that was not restored, and restore the same backup there. See 'troupe help recovery'",
+	return fmt.Errorf("server %d %s; %s. No data has been overwritten. To keep the data of server %d, undo the restore on server %[1]d. "+
+		"To use the backup instead, stop every server that was not restored, and restore the same backup on it. See 'troupe help recovery'",
 		restored.Server, restoredFrom(restored), liveHas, live.Server)
 }
 
@@ -70,10 +70,10 @@ func differentBackups(a, b peermsg.Hello) error {
 	}
 	remedy := "Stop the servers that have the wrong backup, and restore the right one there"
 	if !a.Leaderless {
-		remedy = fmt.Sprintf("To keep the data of server %d, restore its backup on server %d, or undo the restore there; "+
-			"to go back to the backup of server %[2]d, stop all servers and restore it on each", a.Server, b.Server)
+		remedy = fmt.Sprintf("To keep the data of server %d, restore its backup on server %d, or undo the restore there. "+
+			"To use the backup of server %[2]d, stop all servers and restore it on each", a.Server, b.Server)
 	}
-	return fmt.Errorf("different backups were restored: %s; %s. Nothing is replaced. %s. See 'troupe help recovery'", DescribeData(a), DescribeData(b), remedy)
+	return fmt.Errorf("different backups were restored: %s; %s. No data has been overwritten. %s. See 'troupe help recovery'", DescribeData(a), DescribeData(b), remedy)
 }
 
 // DescribeData describes a server's data for an operator. It recommends nothing, because the time of the last write
@@ -137,6 +137,6 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 		// No conflict: the member may have received the same backup from its leader.
 		return 0, ""
 	}
-	return 0, fmt.Sprintf("this server was %s; server %d %s%s. Nothing is replaced. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again; "+
-		"to go back to the backup, stop all servers and restore it on each. See 'troupe help recovery'", DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
+	return 0, fmt.Sprintf("this server was %s; server %d %s%s. No data has been overwritten. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again. "+
+		"To use the backup instead, stop all servers and restore it on each. See 'troupe help recovery'", DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
 }

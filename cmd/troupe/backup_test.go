@@ -114,7 +114,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	wait.NoError(t, func() error {
-		if _, out, errs := command(t, "status", configOf(e.Servers[0])); !strings.Contains(out+errs, "is serving with a quorum. Nothing is replaced") {
+		if _, out, errs := command(t, "status", configOf(e.Servers[0])); !strings.Contains(out+errs, "is serving with a quorum. No data has been overwritten") {
 			return fmt.Errorf("status of the restored server: %s%s, want the restore conflict", out, errs)
 		}
 		return nil

@@ -212,7 +212,7 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 		{"panic", func(e *faultyEnsemble) {
 			leader, _, _ := e.roles()
 			e.inject(leader, "panic elector")
-			e.awaitLog(leader, "the replica failed and is rebuilt from disk")
+			e.awaitLog(leader, "is reloading its data from disk after an internal failure")
 		}},
 		{"panic at the top", func(e *faultyEnsemble) {
 			_, v, _ := e.roles()

@@ -54,7 +54,7 @@ func leaderWaitSpread(cfg *config.Config) time.Duration {
 }
 
 // errStopping closes connections at shutdown. It is not logged per connection.
-var errStopping = errors.New("the server stops")
+var errStopping = errors.New("the server is shutting down")
 
 // Messages that the gateway accepts.
 type (
@@ -268,7 +268,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 				g.settings.DisconnectLog.Add(netip.AddrPort{}, disconnects.NewError(cannotAccept, "error", err.Error()))
 				time.Sleep(10 * time.Millisecond) // wait for other connections to close
 			default:
-				root.Send(self, &listenerFailed{fmt.Errorf("accepting client connections: %w", err)})
+				root.Send(self, &listenerFailed{fmt.Errorf("cannot accept client connections: %w", err)})
 				return
 			}
 		}

@@ -234,7 +234,7 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 		case connection.CloseNow:
 			s.stop(c, s.closeError(f.CloseReason))
 		default:
-			panic(fmt.Sprintf("a connection wants %T", f))
+			panic(fmt.Sprintf("bug: unknown connection effect %T", f))
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (t *tracer) readTraceContext() (*wire.TraceParent, error) {
 	for i := range lines {
 		line, err := t.in.ReadSlice('\n')
 		if err == bufio.ErrBufferFull {
-			err = disconnects.NewError(badRequest, "error", "an endless trace")
+			err = disconnects.NewError(badRequest, "error", "a line of the trace context is too long")
 		}
 		if err != nil {
 			return nil, err

@@ -76,7 +76,7 @@ func (w *Writer) onSave(c actor.Context, m *Save) {
 	w.busy.Add(1)
 	defer w.busy.Done()
 	if err := w.disk.Commit(w.encode(m.Snapshot)); err != nil {
-		panic(fmt.Errorf("checkpoint at %v: %w", m.Snapshot.Zxid, err))
+		panic(fmt.Errorf("cannot write the checkpoint at zxid %v: %w", m.Snapshot.Zxid, err))
 	}
 	// The log keeps the records between the last two checkpoints, so that a slightly lagging learner can catch up
 	// without a snapshot transfer.

@@ -58,12 +58,12 @@ func verifyOldClientPortsClosed(ctx context.Context, list string, closed []strin
 		for _, port := range []int{s.ClientPort, s.SecurePort} {
 			address := net.JoinHostPort(s.Host, strconv.Itoa(port))
 			if port != 0 && acceptsClients(ctx, address) {
-				return fmt.Errorf("%s still accepts clients; it is the client port of server %d in the old ensemble's configuration: restart that server without a client port", address, s.ID)
+				return fmt.Errorf("%s still accepts clients: restart server %d of the old ensemble without a client port", address, s.ID)
 			}
 		}
 	}
 	if closed = slices.Compact(slices.Sorted(slices.Values(closed))); len(closed) < len(old.Servers) {
-		return fmt.Errorf("the old ensemble has %d servers, and --closed has %d different addresses: list the client address of every old server in --closed, "+
+		return fmt.Errorf("the old ensemble has %d servers, but --closed lists only %d distinct addresses: list the client address of every old server in --closed, "+
 			"including observers. If a server is permanently lost, remove it from the old ensemble's configuration", len(old.Servers), len(closed))
 	}
 	return nil

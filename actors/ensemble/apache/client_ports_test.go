@@ -69,8 +69,8 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 		{"all are closed", list(gone, 0), two, ""},
 		{"a new server has the port of an old one", list(own, gone), two, ""},
 		{"one is open", list(gone, old), two, fmt.Sprintf("127.0.0.1:%d still accepts clients", old)},
-		{"one is forgotten", list(0, 0, 0), two, "has 3 servers, and --closed has 2"},
-		{"one is named twice", list(0, 0, 0), append(two, two[0]), "has 3 servers, and --closed has 2"},
+		{"one is forgotten", list(0, 0, 0), two, "has 3 servers, but --closed lists only 2"},
+		{"one is named twice", list(0, 0, 0), append(two, two[0]), "has 3 servers, but --closed lists only 2"},
 	} {
 		err := verifyOldClientPortsClosed(t.Context(), c.list, c.closed)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

@@ -128,7 +128,7 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 // ZooKeeper leader as a voter in time.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 	if f.rejoining && f.leaderConn == nil && !f.cutoverDone && m.since.Equal(f.since) {
-		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("takeover: this server reconnected to the old ZooKeeper leader to become a voter, but was not accepted in time; its clients wait for the next leader")
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("takeover: the old ZooKeeper leader did not accept this server as a voter in time; this server's clients must wait until there is a leader again")
 		f.suspend(c)
 	}
 }
@@ -137,7 +137,7 @@ func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 // as a voter.
 func (f *Follower) onRejoined(c actor.Context) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
-		Msg("takeover: this server acknowledges the old ensemble's writes now, so that a reconfiguration can make this server a voter")
+		Msg("takeover: this server is ready to become a voter, and now acknowledges the old ensemble's writes")
 	held := f.buffered
 	f.rejoining, f.buffered = false, nil
 	for _, m := range held {
@@ -163,7 +163,7 @@ func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(askAgain, func() { root.Send(self, &retryReconfig{}) })
 	case x.Err == wire.NewConfigNoQuorum:
-		f.refuse("too few servers of the new ensemble follow the old ensemble to form a quorum")
+		f.refuse("too few servers of the new ensemble follow the old ensemble to form a quorum: start the other new servers, wait until they have caught up, and try again")
 	case x.Err == wire.ReconfigDisabled:
 		f.refuse("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
 	case x.Err == wire.BadArguments:

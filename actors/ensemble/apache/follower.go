@@ -349,7 +349,7 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 // requests for the new ensemble's leader.
 func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.UnansweredRequests)).
-		Msg("the old ZooKeeper ensemble has handed over to this ensemble, which ignores its later writes; stop the old servers")
+		Msg("the old ZooKeeper ensemble has handed over to this ensemble; stop the old servers, because writes to them are no longer replicated")
 	f.cutoverDone, f.cutoverZxid = true, x.Zxid
 	f.disconnect()
 	for _, request := range x.UnansweredRequests {

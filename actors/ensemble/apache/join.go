@@ -230,14 +230,14 @@ func (j *LeaderHandshake) LoadSnapshot(ctx context.Context, log zerolog.Logger) 
 		_ = j.conn.SetReadDeadline(time.Now().Add(j.readTimeout)) // an error here would also fail the next read
 		if time.Since(reported) > progressTime {
 			reported = time.Now()
-			log.Info().Str("code", "takeover_copy_progress").Int("znodes", nodes).Int64("bytes", bytes).Msg("receiving a snapshot from the old ensemble")
+			log.Info().Str("code", "takeover_copy_progress").Int("znodes", nodes).Int64("bytes", bytes).Msg("still receiving a snapshot from the old ensemble")
 		}
 	})
 	if err == nil {
 		err = j.applyPending(state)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("receiving a snapshot from the old ensemble: %w", err)
+		return nil, fmt.Errorf("cannot receive a snapshot from the old ensemble: %w", err)
 	}
 	t := r.Tree(state.Zxid, zookeeper.ConfigAfterMigration(r.Lookup(znode.ConfigPath).Data, 0))
 	sessions := make(map[wire.SessionID]int32)
@@ -274,7 +274,7 @@ func (j *LeaderHandshake) applyPending(state *zookeeper.FuzzySnapshot) error {
 			txn, proposed = proposed[0], proposed[1:]
 		case peermsg.PacketInform:
 		default:
-			return fmt.Errorf("the leader sent a packet of type %d before synchronization was complete", p.Kind)
+			return fmt.Errorf("protocol error: the old ZooKeeper leader sent an unexpected packet (type %d) before this server had finished synchronizing", p.Kind)
 		}
 		if err := state.ApplyTxn(txn); err != nil {
 			return err

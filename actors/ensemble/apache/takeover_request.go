@@ -46,7 +46,7 @@ type answer struct {
 }
 
 // ErrTakeoverInProgress reports that a takeover has not finished yet.
-var ErrTakeoverInProgress = errors.New("the takeover is still at work")
+var ErrTakeoverInProgress = errors.New("the takeover is still in progress")
 
 // result converts the answer to the cutover's zxid, or to an error.
 func (a *answer) result() (wire.Zxid, error) {

@@ -107,7 +107,7 @@ func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
 func (f *Follower) quarantine(in IncomingSnapshot, insist bool) error {
 	switch dir, err := in.KeepReplacedData(); {
 	case err == nil:
-		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's data, which may have writes that the ensemble lacks, are moved to the logged directory before the leader's snapshot replaces them; remove the directory when you no longer need it")
+		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("keeping a copy of this server's data before the leader's snapshot replaces it, because it may have writes that the ensemble lacks; delete the copy when you no longer need it")
 	case insist:
 		return err
 	default:
@@ -129,7 +129,7 @@ func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	select {
 	case r.chunks <- m:
 	default:
-		f.fail(c, errors.New("the leader has sent more unacknowledged snapshot chunks than flow control allows"))
+		f.fail(c, errors.New("protocol error: the leader has sent more unacknowledged snapshot chunks than flow control allows"))
 	}
 }
 

@@ -101,7 +101,7 @@ func (l *Leader) receiveMembership(c actor.Context) {
 // onMembershipRequest answers a server's request to join or leave the ensemble, or to pause or resume the autopilot.
 func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	if l.pilot == nil {
-		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed, so only reconfig can change its membership"})
+		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed (it does not use ensemble.servers), so only reconfig can change its membership"})
 		return
 	}
 	v := l.autopilotView()

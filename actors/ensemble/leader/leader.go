@@ -180,7 +180,7 @@ func (l *Leader) receiveStepDown(c actor.Context) {
 func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 	if m.Err != nil {
 		l.o.Logger.Error().Str("code", "wal_read_failed").Err(m.Err).Int64("server", int64(m.Peer)).
-			Msg("cannot read the WAL, so lagging followers get a full snapshot; once they are all in sync, stop this server, empty its data directory and start it again")
+			Msg("the leader cannot read its WAL, so it sends lagging followers a full snapshot instead. To repair the WAL, wait until all followers are in sync, then stop this server, empty its data directory and start it again")
 	}
 	l.step(c, zab.LogRead{Peer: m.Peer, JoinID: m.JoinID, Entries: m.Entries, Trimmed: m.Trimmed})
 }

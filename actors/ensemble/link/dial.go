@@ -102,7 +102,7 @@ func (p *peerConn) dialFailed(err error) {
 	p.setLastError(p.dialError(err))
 	if why := cause(err); time.Since(since) >= dialLogDelay && p.dialLogFilter.isNew(why) {
 		p.n.o.Log.Warn().Str("code", "peer_unreachable").Int64("peer", int64(p.peer)).Str("address", p.n.address(p.peer)).Time("since", since).Str("why", why).
-			Msg("server cannot be reached")
+			Msg("a peer server cannot be reached")
 	}
 }
 

@@ -43,7 +43,7 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
 	case l.clock.now-max(d.since, l.heard) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
 		l.duplicate = nil
-		l.fail(c, errors.New("the peer has restarted, and its previous process does not answer"))
+		l.fail(c, errors.New("the peer has restarted, so the connection to its previous process is closed"))
 		l.onGotHello(c, d.g)
 	}
 }

@@ -122,9 +122,9 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	for _, v := range []struct {
 		what         string
 		here, theirs peermsg.VersionRange
-	}{{"links", mine.LinkVersions, h.LinkVersions}, {"records", mine.RecordVersions, h.RecordVersions}, {"evaluation", mine.ClusterVersions, h.ClusterVersions}} {
+	}{{"link protocol version", mine.LinkVersions, h.LinkVersions}, {"log record version", mine.RecordVersions, h.RecordVersions}, {"cluster version", mine.ClusterVersions, h.ClusterVersions}} {
 		if _, ok := v.here.HighestCommon(v.theirs); !ok {
-			return fmt.Errorf("server %d and server %d run incompatible releases, with no version of %s in common: they support %s and %s",
+			return fmt.Errorf("server %d and server %d run incompatible releases: they have no %s in common (supported: %s and %s); upgrade the older server",
 				mine.Server, h.Server, v.what, v.here, v.theirs)
 		}
 	}
@@ -132,11 +132,11 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	// With dynamic reconfiguration, joint consensus already guarantees that quorums overlap.
 	inLog := mine.ConfigVersion != 0 || h.ConfigVersion != 0
 	if voters > 1 && !inLog {
-		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s)",
+		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s); give both servers the same server.N lines",
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
 	}
 	if differences != "" && !inLog && l.differences.isNew(differences) {
-		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).Msg("the peer's membership differs from this server's; their quorums still overlap")
+		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).Msg("the peer's membership differs from this server's; the connection is allowed, because the quorums of the two memberships still overlap")
 	}
 	if l.o.CheckHello == nil {
 		return nil
@@ -219,7 +219,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 	var refusal *RejectedError
 	refused := errors.As(why, &refusal)
 	if l.up {
-		l.fail(c, fmt.Errorf("the outbound stream has ended: %w", why))
+		l.fail(c, fmt.Errorf("the connection to the peer was closed: %w", why))
 	} else if !refused && l.connected {
 		l.adjustBackoff()
 	}
@@ -259,7 +259,7 @@ func (l *Link) onClosed(c actor.Context, m *closed) {
 	switch {
 	case m.in != l.in:
 	case l.up:
-		l.fail(c, fmt.Errorf("the inbound stream has ended: %w", m.why))
+		l.fail(c, fmt.Errorf("the connection from the peer was closed: %w", m.why))
 	default:
 		l.in, l.theirs = nil, peermsg.Hello{}
 	}

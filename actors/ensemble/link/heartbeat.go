@@ -94,7 +94,7 @@ func (l *Link) onHeartbeat(payload []byte) error {
 	case h.received > l.acked || l.ackedAt == 0:
 		l.acked, l.ackedAt = h.received, max(h.at, 1)
 	case h.at > l.ackedAt && h.at-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
-		return fmt.Errorf("the peer has received nothing for %d ms", h.at-l.ackedAt)
+		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; check the network from this server to the peer", h.at-l.ackedAt)
 	}
 	if h.answer {
 		l.heartbeat(false)

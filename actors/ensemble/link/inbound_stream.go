@@ -132,7 +132,7 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	case b[0] == kindHello:
 		in.onHello(b[1:])
 	case !in.accepted:
-		in.malformed(errors.New("the first frame is not a hello"))
+		in.malformed(errors.New("the peer did not start the connection with a handshake message"))
 	default:
 		// Envelopes index into the batch's lists, and only Sender counts from 1.
 		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID
@@ -149,27 +149,27 @@ var frameTypes = []string{"google.protobuf.BytesValue"}
 // check returns an error unless b is a batch of frames that are addressed to this server's receiver actor.
 func (in *inbound) check(b *remote.MessageBatch) error {
 	if b == nil {
-		return errors.New("the peer sent an unexpected message: want a message batch or a single connect request")
+		return errors.New("protocol error: the peer sent a message that is neither a message batch nor the initial connect request")
 	}
 	if len(b.GetSenders()) > 0 {
-		return errors.New("a sender")
+		return errors.New("protocol error: the peer's message batch names a sender, which the quorum protocol does not allow")
 	}
 	for _, e := range b.GetEnvelopes() {
 		switch {
 		case e == nil || e.SerializerId != 0 || e.TypeId < 0 || int(e.TypeId) >= len(b.TypeNames) ||
 			b.TypeNames[e.TypeId] != frameTypes[0]:
-			return errors.New("the peer's message is not a frame of the quorum protocol")
+			return errors.New("the peer sent a message that is not part of Troupe's quorum protocol")
 		case e.Sender != 0 || e.SenderRequestId != 0 || e.TargetRequestId != 0 || e.MessageHeader != nil:
-			return errors.New("the peer's message has an unexpected sender, request id or header")
+			return errors.New("protocol error: the peer's message has an unexpected sender, request id or header")
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != receiverID:
-			return errors.New("another target")
+			return errors.New("protocol error: the peer's message is addressed to an unknown recipient")
 		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
-			return fmt.Errorf("wrong server at this address: this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
+			return fmt.Errorf("wrong server at this address: the peer has reached %s, but expected %q; %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
 				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
 			return errors.New("the peer's first message exceeds the size limit for a handshake")
 		case !isBytesValue(e.MessageData):
-			return errors.New("the peer's message is not a bytes value (protobuf BytesValue)")
+			return errors.New("protocol error: the payload of the peer's message is not a valid protobuf BytesValue")
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
 	case f == nil || h.Address == "":
 		return unknown
 	case len(n.peers.all()) >= maxServers:
-		return fmt.Errorf("%w, which already knows the maximum of %d servers", unknown, maxServers)
+		return fmt.Errorf("%w, which cannot accept another peer: it has reached the limit of %d servers", unknown, maxServers)
 	}
 	known := *h
 	if from, err := netip.ParseAddrPort(in.conn.RemoteAddr().String()); err == nil && !n.o.Security.authenticates() {

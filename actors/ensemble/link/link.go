@@ -142,7 +142,7 @@ func (l *Link) onStopping(c actor.Context) {
 	l.peerConn.unregister(c.Self())
 	l.duplicate = nil
 	if !l.leaving {
-		l.fail(c, errors.New("the link's actor is stopped"))
+		l.fail(c, errors.New("this server is shutting down its connection to the peer"))
 	}
 }
 

@@ -250,8 +250,8 @@ func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 		}
 		l.clock.now += time.Hour
 	}
-	if err := say(100, 10_001); err == nil || !strings.Contains(err.Error(), "received nothing for 1001 ms") {
-		t.Errorf("got %v, want an error and a text with \"received nothing for 1001 ms\"", err)
+	if err := say(100, 10_001); err == nil || !strings.Contains(err.Error(), "received nothing from this server for 1001 ms") {
+		t.Errorf("got %v, want an error and a text with \"received nothing from this server for 1001 ms\"", err)
 	}
 	if err := say(101, 10_002); !errors.Is(err, errBadFrame) {
 		t.Errorf("a heartbeat acknowledges a frame that was not sent: error = %v, want errBadFrame", err)

@@ -39,10 +39,10 @@ func (n *Network) listen() (l net.Listener, others []string, err error) {
 		case n.o.FallBackToAnyPort && errors.Is(err, syscall.EADDRINUSE):
 			return listenOnFirst(n.network(), []string{":0"})
 		case n.o.SelfManaged && errors.Is(err, syscall.EADDRNOTAVAIL):
-			err = fmt.Errorf("%w: this machine does not have that address; correct ensemble.address", err)
+			err = fmt.Errorf("%w: this machine does not have that address; set ensemble.address to one of its own addresses", err)
 		case errors.Is(err, syscall.EADDRNOTAVAIL):
-			err = fmt.Errorf("%w: this machine does not have the address of server.%d, although myid names that server; check myid, and whether "+
-				"the myid files of two servers are swapped", err, n.o.Self)
+			err = fmt.Errorf("%w: this machine does not have the address of server.%d, which the myid file selects; check that myid is correct, "+
+				"and that the myid files of two servers are not swapped", err, n.o.Self)
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {
 			return nil, nil, fmt.Errorf("quorum port: %w", err)

@@ -78,7 +78,7 @@ func (frames) Serialize(message any) ([]byte, error) {
 	if f, ok := message.(frame); ok {
 		return f, nil
 	}
-	return nil, errors.New("cannot serialize a message that is not a frame of the quorum protocol")
+	return nil, errors.New("bug: cannot serialize a message that is not part of the quorum protocol")
 }
 
 // GetTypeName implements remote.Serializer.

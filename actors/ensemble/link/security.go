@@ -68,7 +68,7 @@ func AuthBySecret(secret []byte, accepted ...[]byte) (Security, error) {
 		template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1<<33, 0)}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 		if err != nil {
-			return Security{}, fmt.Errorf("create the certificate for the quorum secret: %w", err)
+			return Security{}, fmt.Errorf("cannot create a TLS certificate from the quorum secret: %w", err)
 		}
 		keys.certificate = tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}
 	}
@@ -90,7 +90,7 @@ func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 	if !known {
 		seed, err := pbkdf2.Key(sha256.New, string(secret), []byte(secretSalt), secretRounds, ed25519.SeedSize)
 		if err != nil {
-			return nil, fmt.Errorf("derive a key from the quorum secret: %w", err)
+			return nil, fmt.Errorf("cannot derive a key from the quorum secret: %w", err)
 		}
 		key, _ = derivedKeys.LoadOrStore(sum, ed25519.NewKeyFromSeed(seed))
 	}

@@ -169,7 +169,7 @@ func (in *inbound) onFrame(b []byte) {
 	switch {
 	case err != nil:
 	case link != in.link:
-		err = errors.New("the peer sent a frame of a different connection")
+		err = errors.New("protocol error: the peer sent a frame that belongs to a different connection")
 	case seq != in.received.Load()+1:
 		err = fmt.Errorf("the peer's frames are out of order: frame %d came after %d", seq, in.received.Load())
 	default:
@@ -200,5 +200,5 @@ func (in *inbound) onPayload(kind byte, payload []byte) error {
 	case kindGoodbye:
 		return ErrGoodbye
 	}
-	return fmt.Errorf("the peer sent an unexpected frame of kind %d", kind)
+	return fmt.Errorf("protocol error: the peer sent a frame of an unexpected type (%d)", kind)
 }

@@ -91,7 +91,7 @@ func startOnLoopback(system *actor.ActorSystem, c *remote.Config) (r *remote.Rem
 func start(system *actor.ActorSystem, c *remote.Config) (r *remote.Remote, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("Proto.Actor's remote: %v", p)
+			err = fmt.Errorf("panic in the transport library (Proto.Actor remote): %v", p)
 		}
 	}()
 	r = remote.NewRemote(system, c)

@@ -45,8 +45,8 @@ func (p *peerConn) isEcho(echo uint64) bool {
 
 // unconfirmed returns the error for a stream that claimed to be this peer's and was not confirmed in time.
 func (p *peerConn) unconfirmed() error {
-	return fmt.Errorf("the peer claims to be server %d, but cannot be verified: it connects from an address that is not in the membership, "+
-		"and server %d did not confirm the connection when it was called back at %s", p.peer, p.peer, p.n.address(p.peer))
+	return fmt.Errorf("the peer claims to be server %d, but cannot be verified: its source address is not in the membership, "+
+		"and a callback to server %d at %s did not confirm the connection", p.peer, p.peer, p.n.address(p.peer))
 }
 
 // onClaimed replies to a Hello from an unverified source address, so that the real peer can prove its identity by

@@ -104,7 +104,7 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 			if st := unlistedStream(t, a).refused(sent...); !strings.Contains(st.String(), "Unavailable") {
 				t.Errorf("got %v, want a text with \"Unavailable\"", st)
 			}
-			a.log.has(t, "connection cut", "the peer claims to be server 2", "did not confirm the connection when it was called back at 127.0.0.1:", `"from":"127.0.0.9:`)
+			a.log.has(t, "connection cut", "the peer claims to be server 2", "a callback to server 2 at 127.0.0.1:", `"from":"127.0.0.9:`)
 			if len(a.links[2].downs) > 0 || !runs && len(a.links[2].ups) > 0 {
 				t.Error("the link has gone up or down")
 			}
@@ -126,8 +126,8 @@ func TestSourceVerification_RejectsFramesUntilVerified(t *testing.T) {
 	t.Parallel()
 	_, a, _ := pair(t, setup{})
 	st := unlistedStream(t, a).refused(framed(claim(5, 0), nil), framed(header(kindMessages, 5, 1), nil))
-	if !strings.Contains(st.Message(), "not a hello") {
-		t.Errorf("got %v, want a text with \"not a hello\"", st)
+	if !strings.Contains(st.Message(), "did not start the connection with a handshake") {
+		t.Errorf("got %v, want an error about the missing handshake", st)
 	}
 }
 

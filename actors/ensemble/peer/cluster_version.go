@@ -38,7 +38,7 @@ func (p *Peer) onClusterVersionChanged(c actor.Context, m *role.ClusterVersionCh
 	}
 	if m.From > 0 {
 		p.o.Logger.Info().Str("code", "cluster_version_raised").Uint8("evaluation_version", m.To).Uint8("before", m.From).
-			Msg("the cluster version is raised: all members run this release, and servers of earlier releases can no longer join")
+			Msg("the upgrade is finalized and the cluster version is raised: all members run this release, and servers of earlier releases can no longer join")
 	}
 }
 

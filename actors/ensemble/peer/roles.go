@@ -132,7 +132,7 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 		e = p.o.Logger.Error().Str("code", "digest_mismatch")
 		p.o.OnDigestMismatch()
 	}
-	e.Str("role", p.mode()).Str("why", m.Reason).Msg("this server has stopped following or leading")
+	e.Str("role", p.mode()).Str("why", m.Reason).Msg("this server has left its role as leader or follower")
 	p.role = nil
 	p.route.Store(nil)
 	p.position.RestoreRetainedState(m.CarryOver)

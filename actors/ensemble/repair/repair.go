@@ -130,11 +130,11 @@ func (c *confirmedDamage) Unwrap() error { return c.error }
 func (r *Repairer) quarantine(finding string, healthy []wire.ServerID) error {
 	dir, err := persistence.Quarantine(r.Config.DataDir, r.Config.DataLogDir, persistence.QuarantineOptions{ConfirmedByQuorum: true, SelfManaged: r.Config.Gather.Enabled(), Now: time.Now()})
 	if err != nil {
-		return fmt.Errorf("%s, and the files cannot be quarantined: %w", finding, err)
+		return fmt.Errorf("%s; automatic repair failed, because the damaged files cannot be quarantined: %w", finding, err)
 	}
 	r.LoadRepairHistory()
 	r.Log.Warn().Str("code", "disk_repair").Str("damage", finding).Str("quarantine", dir).Str("confirmed_by", numbers(healthy)).Int64("repairs", r.Metrics.Disk.Repairs.Load()).
-		Msg("automatic repair: the damaged files are quarantined, and the data are copied from the leader; check this server's disk")
+		Msg("automatic repair: the damaged files are quarantined, and the data will be copied from the leader; check this server's disk")
 	r.trimQuarantine()
 	return nil
 }
@@ -144,7 +144,7 @@ func (r *Repairer) trimQuarantine() {
 	if err != nil {
 		r.Log.Warn().Str("code", "quarantine_not_removed").Err(err).Msg("cannot remove quarantined data")
 	} else if len(removed) > 0 {
-		r.Log.Info().Str("code", "quarantine_removed").Strs("directories", removed).Msg("quarantined data removed: they have expired, or the disk is short of space")
+		r.Log.Info().Str("code", "quarantine_removed").Strs("directories", removed).Msg("removed quarantined copies of damaged data, because they have expired or the disk is low on space")
 	}
 }
 
@@ -225,7 +225,7 @@ func (q *healthPoller) explain(v rules.Verdict, healthy []wire.ServerID) string 
 	case rules.SafeToRepair:
 		return ""
 	case rules.UnknownCluster:
-		return "the files no longer show which cluster they belong to, so its peers may lack the data" + byHand
+		return "the damaged files no longer show which cluster they belong to, so this server's peers may lack the data" + byHand
 	case rules.OtherCluster:
 		return "the serving peers belong to another cluster, so this may be the last copy" + byHand
 	case rules.PeersLackWrites:

@@ -24,7 +24,7 @@ func (e *ensemble) storeStatic(list serverlist.Membership) {
 		p.DiskID, p.ServerID, p.Config, p.Leaving, p.HasLeft = cmp.Or(p.DiskID, rand.Text()), cfg.MyID, list.String(), false, false
 	})
 	if err != nil {
-		e.r.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("cannot store the membership in dataDir; the server keeps running, and you need to fix this only before you convert the ensemble from server.N lines to ensemble.servers")
+		e.r.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("cannot store the membership in dataDir; this matters only if you plan to convert the ensemble from server.N lines to ensemble.servers")
 	}
 }
 

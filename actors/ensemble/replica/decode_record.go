@@ -15,13 +15,13 @@ func DecodeRecord(e schema.Entry) (*schema.Record, error) {
 	r, err := schema.UnpackRecord(e.Data)
 	switch {
 	case errors.Is(err, wire.ErrNewerVersion):
-		return nil, fmt.Errorf("%w: record %v: %w", persistence.ErrNewerFormat, e.Zxid, err)
+		return nil, fmt.Errorf("%w: cannot decode the log record at zxid %v: %w", persistence.ErrNewerFormat, e.Zxid, err)
 	case err != nil:
-		return nil, fmt.Errorf("%w: record %v: %w", errDamaged, e.Zxid, err)
+		return nil, fmt.Errorf("%w: cannot decode the log record at zxid %v: %w", errDamaged, e.Zxid, err)
 	case r.Zxid != e.Zxid:
-		return nil, fmt.Errorf("%w: record %v contains the zxid %v", errDamaged, e.Zxid, r.Zxid)
+		return nil, fmt.Errorf("%w: the log record stored at zxid %v contains a different zxid, %v", errDamaged, e.Zxid, r.Zxid)
 	case r.ClusterVersion > schema.MaxClusterVersion:
-		return nil, fmt.Errorf("%w: record %v is of cluster version %d", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
+		return nil, fmt.Errorf("%w: the log record at zxid %v requires cluster version %d, which this release does not support", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
 	}
 	return r, nil
 }

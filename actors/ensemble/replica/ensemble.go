@@ -108,7 +108,7 @@ func (r *recovered) loggedMemberships() (all []serverlist.Membership, err error)
 			from, badFrom := serverlist.Parse(lists.OldMembership)
 			to, badTo := serverlist.Parse(lists.NewMembership)
 			if err = errors.Join(err, badFrom, badTo); err != nil {
-				return nil, fmt.Errorf("%w: transaction log, %v: %w", errDamaged, b.Records[i].Zxid, err)
+				return nil, fmt.Errorf("%w: cannot decode the transaction log at zxid %v: %w", errDamaged, b.Records[i].Zxid, err)
 			}
 			all = append(all, from, to)
 		}

@@ -19,7 +19,7 @@ const (
 )
 
 // errAbandoned stops the producer after the consumer has failed.
-var errAbandoned = errors.New("loading was abandoned")
+var errAbandoned = errors.New("loading of the checkpoint was cancelled")
 
 // pipeline runs the producer read in a goroutine, and passes each item to the consumer use, in order. The producer
 // emits an item by calling its argument with the item and its size.
@@ -80,7 +80,7 @@ func unpackSession(into map[wire.SessionID]schema.Session) func(id int64, value 
 	return func(id int64, value []byte) error {
 		s, err := schema.UnpackSession(value)
 		if err != nil {
-			return fmt.Errorf("%w: checkpoint, session 0x%x: %w", errDamaged, uint64(id), err)
+			return fmt.Errorf("%w: cannot load session 0x%x from the checkpoint: %w", errDamaged, uint64(id), err)
 		}
 		into[wire.SessionID(id)] = *s
 		return nil

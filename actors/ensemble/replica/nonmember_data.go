@@ -11,9 +11,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-var errNoMembership = errors.New("the data belong to an ensemble of several servers, but this server has not stored its membership. " +
-	"To convert that ensemble to ensemble.servers, first run this release with the previous zoo.cfg until it serves clients: " +
-	"see 'troupe help membership'. To join as a new server, empty the dataDir and dataLogDir")
+var errNoMembership = errors.New("cannot start with ensemble.servers: the data belongs to an ensemble of several servers, but this server has not stored its membership. " +
+	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
+	"(see 'troupe help membership'). To join as a new server instead, empty dataDir and dataLogDir")
 
 // describeData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
 // is true if the server has left an ensemble and still has that ensemble's data.

@@ -25,7 +25,7 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	}
 	stored := len(m.rules)
 	if m.staticQuorum, m.rules, err = m.staticQuorum.WithPersistedRules(m.rules); err != nil {
-		return fmt.Errorf("%w: the former voters, groups and weights: %w", errDamaged, err)
+		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", errDamaged, err)
 	}
 	if len(m.rules) > stored {
 		if err := metadata.SetQuorumRules(cfg.DataDir, r.o.Persistence.Files, m.rules); err != nil {
@@ -34,7 +34,7 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	}
 	if m.staticQuorum.Former != nil {
 		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.staticQuorum)).Strs("before", oneLines(m.staticQuorum.Former)).
-			Msg("the voters, groups or weights in the configuration file have changed: until this server serves clients again, it also needs a quorum of the previous configuration")
+			Msg("the voters, groups or weights in the configuration file have changed: to start serving clients, this server needs a quorum of both the previous and the new configuration")
 	}
 	return nil
 }

@@ -416,13 +416,13 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	case errors.Is(r.failure, persistence.ErrDamaged): // a restart would find the same corruption
 		r.notifyParent(c, &Fatal{r.failure})
 	case r.inCrashLoop():
-		r.notifyParent(c, &Fatal{fmt.Errorf("the replica failed %d times within %v, last: %w", len(r.starts), incarnationWindow, r.failure)})
+		r.notifyParent(c, &Fatal{fmt.Errorf("giving up after the server failed and restarted internally %d times within %v; last error: %w", len(r.starts), incarnationWindow, r.failure)})
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
 		r.o.Metrics.SetRole("")
 		r.o.Metrics.SetUnavailableReason(reason.Restarting.New(r.failure))
 		r.o.Log.Warn().Str("code", "replica_restarting").AnErr("cause", r.failure).AnErr("closing_files", m.err).Int("incarnation", len(r.starts)+1).Dur("pause_ms", pause).
-			Msg("the replica failed and is rebuilt from disk; clients reconnect to their sessions")
+			Msg("the server is reloading its data from disk after an internal failure; clients will reconnect and keep their sessions")
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(pause, func() { root.Send(self, &restartIncarnation{}) })
 	}

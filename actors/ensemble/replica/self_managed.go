@@ -153,7 +153,7 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 	case err != nil:
 		return fmt.Errorf("the leader cannot reach this server at %s: %w", address, err)
 	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:
-		return fmt.Errorf("the leader called this server back at its advertised address %s, but another server answered: correct ensemble.address", address)
+		return fmt.Errorf("the leader connected to this server's advertised address %s, but another server answered: set ensemble.address to an address that reaches this server", address)
 	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.isSeed(ctx, address):
 		return fmt.Errorf("%s is not among the addresses of ensemble.servers: add it, or set a quorumSecret; without a secret, only listed addresses may join", address)
 	}
@@ -185,7 +185,7 @@ func (e *ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Ad
 func (e *ensemble) RequestMembershipChange(ctx context.Context, w peermsg.MembershipRequest) (string, error) {
 	cfg := e.r.o.Config
 	if !cfg.Gather.Enabled() {
-		return "", errors.New("this ensemble is not self-managed: change its membership with 'troupe ensemble add' and 'troupe ensemble remove'")
+		return "", errors.New("this ensemble is not self-managed (zoo.cfg does not set ensemble.servers): change its membership with 'troupe ensemble add' and 'troupe ensemble remove'")
 	}
 	e.pendingRequest.Store(&w)
 	if w == peermsg.RequestLeave {

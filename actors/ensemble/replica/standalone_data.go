@@ -42,13 +42,13 @@ func (r *Replica) quarantineUnusedData() error {
 	}
 	dir, err := persistence.MoveDataAside(cfg.DataDir, cfg.DataLogDir, o)
 	if dir != "" {
-		r.o.Log.Info().Str("code", "unused_data_moved_aside").Str("directory", dir).Msg("this server's standalone data contain no client writes, so the files are moved aside and the server starts empty")
+		r.o.Log.Info().Str("code", "unused_data_moved_aside").Str("directory", dir).Msg("no client wrote to this server while it ran standalone, so its data files are moved aside and it starts empty")
 	}
 	return err
 }
 
 // errWritten stops the log scan at the first client write.
-var errWritten = errors.New("a client's write")
+var errWritten = errors.New("the log contains a write by a client")
 
 // isUnused reports whether a log was written in standalone mode, is complete, and has no client write.
 func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {

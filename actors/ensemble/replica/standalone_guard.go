@@ -45,7 +45,7 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 	case ok:
 		return nil
 	case err != nil:
-		return fmt.Errorf("%w: the voters of this server's ensemble: %w", errDamaged, err)
+		return fmt.Errorf("%w: cannot parse the stored list of the ensemble's voters: %w", errDamaged, err)
 	case len(stored.Members) > 0:
 		return errEnsembleData("whose servers are\n"+last.String(), "these lines")
 	case len(voters) > 0:
@@ -58,8 +58,8 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 type ensembleDataError struct{ error }
 
 func errEnsembleData(whose, missing string) error {
-	return ensembleDataError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
-		"To run standalone with these data, write them to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
+	return ensembleDataError{fmt.Errorf("this server's data belongs to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
+		"To run standalone instead, write the data to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
 }
 
 // readAttempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files

@@ -80,7 +80,7 @@ type migrationStart struct{ *Replica }
 func (f *migrationStart) recover() (*recovered, error) {
 	cfg := f.o.Config
 	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
-		return nil, errors.Join(err, fmt.Errorf("follow is set in zoo.cfg, but %s has an Apache ZooKeeper's data: give this server a dataDir of its own", cfg.DataDir))
+		return nil, errors.Join(err, fmt.Errorf("'follow' is set in zoo.cfg, but %s contains Apache ZooKeeper data: give this server a dataDir of its own", cfg.DataDir))
 	}
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	if err != nil || !info.HasData {
@@ -101,8 +101,8 @@ func (f *migrationStart) recover() (*recovered, error) {
 	case id == "" && end(m.log) == 0:
 		return nil, m.close() // an earlier run ended before it had copied any data
 	case id != "" && !strings.HasPrefix(id, importedID+"-"):
-		return nil, errors.Join(m.close(), fmt.Errorf("follow is set in zoo.cfg, but %s has data that this server did not get from the old ensemble: "+
-			"move the data away, or remove follow from zoo.cfg", cfg.StateDir()))
+		return nil, errors.Join(m.close(), fmt.Errorf("'follow' is set in zoo.cfg, but %s has data that was not replicated from the old ZooKeeper ensemble: "+
+			"move the data away, or remove the 'follow' setting", cfg.StateDir()))
 	}
 	cut := wire.Zxid(0)
 	// The new ensemble has not logged a record yet, so the log ends at the cutover.
@@ -116,7 +116,7 @@ func (f *migrationStart) recover() (*recovered, error) {
 	if f.known.CutoverZxid != 0 {
 		why = "the old ensemble has handed over to this one"
 	}
-	f.o.Log.Warn().Str("code", "takeover_follow_obsolete").Strs("follow", cfg.Follow).Msg(why + "; once the old servers are permanently stopped, remove follow")
+	f.o.Log.Warn().Str("code", "takeover_follow_obsolete").Strs("follow", cfg.Follow).Msg(why + "; once the old servers are permanently stopped, remove the 'follow' setting from zoo.cfg")
 	return m, nil
 }
 
@@ -199,8 +199,8 @@ func (f *migrationStart) load(ctx context.Context, j *apache.LeaderHandshake) (*
 	}
 	t, err := j.LoadSnapshot(ctx, f.o.Log)
 	if err == nil && hasCutoverMarker(t) {
-		err = errors.New("the old ensemble has handed over already, within the last minute. To join the new ensemble, " +
-			"remove follow from zoo.cfg. If you have rolled back to the old ensemble, start this server again in a minute")
+		err = errors.New("cannot follow the old ZooKeeper ensemble: it has handed over to a new ensemble within the last minute. To join the new ensemble, " +
+			"remove the 'follow' setting from zoo.cfg. If you have rolled back to the old ensemble, start this server again in a minute")
 	}
 	return t, err
 }

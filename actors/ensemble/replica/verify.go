@@ -135,7 +135,7 @@ func (r *recovered) loadCheckpoint() error {
 	}
 	r.tree = l.Tree(zxid, r.state.ClusterVersion())
 	if zxid > 0 && r.tree.Digest() != digest {
-		return fmt.Errorf("%w: the checkpoint at %v has digest %x, but its znodes have %x", errDamaged, zxid, digest, r.tree.Digest())
+		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x", errDamaged, zxid, digest, r.tree.Digest())
 	}
 	return nil
 }

@@ -80,8 +80,8 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 	if err != nil || later == "" {
 		return err
 	}
-	return fmt.Errorf("the ZooKeeper log %s has writes after %v, the zxid of this server's import: ZooKeeper has run since then, "+
-		"and each side has writes that the other lacks. To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move that log away", later, adopted, cfg.StateDir(), cfg.LogDir())
+	return fmt.Errorf("ZooKeeper has run since this server imported its data, so the two copies have diverged: the ZooKeeper log %s has writes after zxid %v. "+
+		"To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move the ZooKeeper log away", later, adopted, cfg.StateDir(), cfg.LogDir())
 }
 
 // takeover is an import in progress.
@@ -127,7 +127,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	}
 	counts := tree.Counts()
 	if nodes, schemes := tree.UnknownACLSchemes(); nodes > 0 {
-		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("the imported data have ACLs with unknown schemes; these ACL entries are kept, but match no client")
+		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("the imported data has ACLs with unknown schemes; these ACL entries are kept, but match no client")
 	}
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
 		Int("znodes", counts.Nodes).Int("ephemerals", counts.Ephemerals).Int("sessions", counts.Sessions).
@@ -180,22 +180,22 @@ func (t *takeover) progress(p zookeeper.Progress) {
 // logFindings logs what the operator should know about the imported data.
 func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 	if len(f.SkippedSnapshots) > 0 {
-		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("newer snapshots are incomplete; used an older one and the transaction logs after it")
+		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("ZooKeeper's newest snapshots are incomplete, so the import used an older snapshot and the transaction logs after it")
 	}
 	if f.TornLog != "" {
 		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
-		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data have a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the imported data away, and set dataLogDir to that directory")
+		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data has a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the imported data away, and set dataLogDir to that directory")
 	}
 	if f.RemovedEphemerals > 0 {
 		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
 	}
 	if f.FirstDigestMismatch != 0 {
-		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstDigestMismatch).Msg("digest mismatch with ZooKeeper's log after this transaction: compare the two trees before you remove the old data")
+		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstDigestMismatch).Msg("digest mismatch: the imported data does not match the digest in ZooKeeper's transaction log; compare it with ZooKeeper's data before you remove the old files")
 	}
 	if len(f.PathsWithoutACL) > 0 {
-		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.PathsWithoutACL)).Str("first", f.PathsWithoutACL[0]).Msg("the ACLs of these znodes are missing from ZooKeeper's files; only a super user can access them")
+		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.PathsWithoutACL)).Str("first", f.PathsWithoutACL[0]).Msg("the ACLs of some znodes are missing from ZooKeeper's files; only a super user can access those znodes")
 	}
 }
 

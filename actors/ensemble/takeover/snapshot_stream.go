@@ -95,4 +95,4 @@ func snapshotZnodes(e *snapshot.Export, unread *error) iter.Seq2[string, *schema
 }
 
 // errStopIteration ends a scan early. It is not a failure.
-var errStopIteration = fmt.Errorf("the reader of the snapshot stream has stopped")
+var errStopIteration = fmt.Errorf("the snapshot stream was cancelled by its reader")

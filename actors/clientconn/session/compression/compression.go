@@ -98,7 +98,7 @@ func (r *Reader) next() ([]byte, error) {
 	}
 	data := make([]byte, size)
 	if n, err := lz4.UncompressBlock(body, data); err != nil || n != int(size) {
-		return nil, fmt.Errorf("%w: decompressed %d of %d bytes: %v", ErrCorrupt, n, size, err)
+		return nil, fmt.Errorf("%w: a block decompressed to %d bytes instead of %d: %v", ErrCorrupt, n, size, err)
 	}
 	return data, nil
 }
