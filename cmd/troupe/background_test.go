@@ -82,7 +82,7 @@ func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 	for _, lines := range [][]string{alone, member} {
 		status, out, errs := command(t, "start", write(t, lines...))
 		if status != 1 || out != "Starting troupe ... FAILED TO START\n" || !strings.Contains(errs, port+": bind: address already in use") ||
-			!strings.Contains(errs, fmt.Sprintf("port %s is taken by process %d (troupe); for another one: clientPort=", port, other.Pid())) ||
+			!strings.Contains(errs, fmt.Sprintf("port %s is taken by process %d (troupe); use a free port, such as clientPort=", port, other.Pid())) ||
 			strings.Count(errs, "troupe: ") != 1 {
 			t.Errorf("got status %d, output %q, errors %q; want exactly one error message", status, out, errs)
 		}
@@ -148,7 +148,7 @@ func TestCrash_ReportIsLoggedAtNextStart(t *testing.T) {
 	pid := holder(t, data)
 	signalTo(t, pid, syscall.SIGABRT)
 	awaitExit(t, pid) // the crash output is complete only after the process has exited
-	expect(t, 1, "the last one crashed; see "+daemon.StdoutFilePath(daemon.LogFilePath(data)), "status", cfg)
+	expect(t, 1, "the last server process crashed; see "+daemon.StdoutFilePath(daemon.LogFilePath(data)), "status", cfg)
 	expect(t, 0, "STARTED\n", "start", cfg)
 	waitLogged(t, daemon.LogFilePath(data), "output of a server", "SIGABRT: abort")
 	if info, err := os.Stat(daemon.StdoutFilePath(daemon.LogFilePath(data))); err != nil || info.Size() != 0 {

@@ -116,7 +116,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if len(id.Auth) > 1 {
-		return &usageError{errors.New("want one --auth")}
+		return &usageError{errors.New("only one credential can be given with --auth or --auth-file")}
 	}
 	if every > 0 {
 		return f.runContinuously(cmd, every, id)
@@ -181,7 +181,7 @@ func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Re
 func backupWarnings(done *backup.Result) []string {
 	all := []string{}
 	if done.SyncErr != nil {
-		all = append(all, fmt.Sprintf("the backup may lack the latest writes, because the server could not be synced with its leader: %v", done.SyncErr))
+		all = append(all, fmt.Sprintf("the backup may lack the latest writes, because the server could not sync with its leader: %v", done.SyncErr))
 	}
 	if done.LocalClockAhead > 0 {
 		all = append(all, fmt.Sprintf("this machine's clock is %v ahead of the server's, so the backup uses the server's time", done.LocalClockAhead.Round(time.Minute)))

@@ -50,7 +50,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 			if from == "" && len(args) == 1 {
 				from = args[0]
 			} else if from == "" || len(args) > 0 {
-				return &usageError{errors.New("want one backup: a directory or s3://BUCKET/PREFIX")}
+				return &usageError{errors.New("give exactly one backup location: a directory or s3://BUCKET/PREFIX")}
 			}
 			return nil
 		},
@@ -64,7 +64,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 				return err
 			}
 			if len(r.DamagedFiles) > 0 {
-				err = remote.Errorf(damagedCode, "backup %s is damaged; only the ranges that are listed can be restored. Begin a new range with 'troupe backup --whole'", store)
+				err = remote.Errorf(damagedCode, "backup %s is damaged; only the time ranges listed above can be restored. Take a new full backup with 'troupe backup --whole'", store)
 			}
 			if !asJSON {
 				return errors.Join(printBackupReport(cmd.OutOrStdout(), r), err)

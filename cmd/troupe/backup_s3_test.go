@@ -234,7 +234,7 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	}
 	proxy.StripPreconditions.Store(true)
 	expectS3(t, proxy.URL, 1, "ignores conditional writes", "backup", configOf(s), "--to", location)
-	expectS3(t, store.URL, 1, "is not overwritten", "backup", configOf(s), "--to", "s3://"+s3test.Bucket)
+	expectS3(t, store.URL, 1, "refusing to write to", "backup", configOf(s), "--to", "s3://"+s3test.Bucket)
 	expectS3(t, store.URL, 1, "is not a backup", "backup", "list", location)
 	expectS3(t, store.URL, 0, `"snapshot"`, "backup", configOf(s), "--to", location, "--json")
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/n3", -1); err != nil {

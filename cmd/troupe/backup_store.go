@@ -37,7 +37,7 @@ func parseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
 		at.Zxid, err = backup.ParseZxid(zxid)
 	}
 	if err = errors.Join(err, parseTime(when, &at.Time)); zxid != "" && when != "" {
-		err = errors.New("want --zxid or --time, and not both")
+		err = errors.New("--zxid and --time cannot be combined")
 	}
 	if err != nil {
 		return at, &usageError{err}

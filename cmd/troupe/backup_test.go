@@ -68,7 +68,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		switch {
 		case status == 0 && strings.Contains(out, "has all data at zxid") && errs == "":
 			taken++
-		case !strings.Contains(errs, "is the admin server of a different server"):
+		case !strings.Contains(errs, "belongs to a different server"):
 			t.Errorf("got status %d, %s%s; want success, or an error about another server's admin port", status, out, errs)
 		}
 	}
@@ -152,7 +152,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "backup")
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
 	expect(t, 0, "nothing was written since", "backup", configOf(s), "--to", to)
-	expect(t, 1, "is not overwritten", "backup", configOf(s), "--to", filepath.Dir(to))
+	expect(t, 1, "refusing to write to", "backup", configOf(s), "--to", filepath.Dir(to))
 	expect(t, 1, "a server runs on this data directory", "restore", configOf(s), "--from", to, "--replace")
 	c := dial(t, client.Options{Servers: []string{s.Addr}})
 	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a", -1); err != nil {
@@ -179,7 +179,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, content := range map[string][]byte{
-		" bytes, want ":               whole[:len(whole)-1],
+		"but the backup's manifest":   whole[:len(whole)-1],
 		"does not match its checksum": append([]byte("x"), whole[1:]...),
 	} {
 		if err := os.WriteFile(found[0], content, 0o600); err != nil {
@@ -246,7 +246,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, 1, "was purged before it was copied", "restore", configOf(s), "--from", to, "--zxid", missing.String(), "--replace")
+	expect(t, 1, "purged its transaction log", "restore", configOf(s), "--from", to, "--zxid", missing.String(), "--replace")
 	expect(t, 0, "has the backup", "restore", configOf(s), "--from", to, "--zxid", fmt.Sprint(uint64(first)+1), "--replace")
 	restart(t, s)
 	add(s, "/e")
@@ -321,7 +321,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	settled(t, e)
 	to := filepath.Join(t.TempDir(), "backup")
 	first, second, third := configOf(e.Servers[0]), configOf(e.Servers[1]), configOf(e.Servers[2])
-	expect(t, 1, "does not belong to another server", "backup", first, first, "--to", to)
+	expect(t, 1, "is a duplicate", "backup", first, first, "--to", to)
 	expect(t, 0, "This comes from server 2. Before it were asked: server 1: ", "backup", first, second, third, "--to", to)
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }

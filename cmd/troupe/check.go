@@ -124,7 +124,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		return err
 	}
 	if backup.RestoreActivationPending(cfg) {
-		r.NotVerified = append(r.NotVerified, "the data files, since the start would first finish an interrupted restore")
+		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
 		// ErrDamaged concerns the server's own data files, which checkData examines next.
 		if err := checkOldData(cfg, r.out, r.errs); err != nil && !errors.Is(err, persistence.ErrDamaged) {
@@ -138,7 +138,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		return err
 	}
 	if err := replica.CheckSoleVoterData(cfg); err != nil {
-		fmt.Fprintf(r.errs, "warning: unless a reconfig has changed the membership, this server would be unavailable: %v\n", err)
+		fmt.Fprintf(r.errs, "warning: this server would be unavailable, unless a reconfig has changed the membership: %v\n", err)
 	}
 	compareLists(cfg, r.errs)
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)

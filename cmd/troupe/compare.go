@@ -36,7 +36,7 @@ func newCompare() *cobra.Command {
 		Example: compareExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return &usageError{fmt.Errorf("want two trees to compare, not %d", len(args))}
+				return &usageError{fmt.Errorf("compare needs two arguments, each a server address, a data directory or a zoo.cfg; got %d", len(args))}
 			}
 			return nil
 		},

@@ -61,7 +61,7 @@ func (c *configFlag) bind(cmd *cobra.Command) {
 		case len(args) > 1:
 			return &usageError{fmt.Errorf("want only one zoo.cfg, got %q", args)}
 		case len(args) == 1 && c.path != "":
-			return &usageError{fmt.Errorf("a zoo.cfg is given twice, %s by --config and %s as argument", c.path, args[0])}
+			return &usageError{fmt.Errorf("a zoo.cfg is given twice, with --config (%s) and as an argument (%s): give only one", c.path, args[0])}
 		case len(args) == 1:
 			c.path = args[0]
 		}
@@ -113,7 +113,7 @@ func (c *configFlag) arguments() ([]string, error) {
 	}
 	path, err := filepath.Abs(c.path)
 	if err != nil {
-		return nil, fmt.Errorf("configuration: %w", err)
+		return nil, fmt.Errorf("cannot resolve the path of the zoo.cfg: %w", err)
 	}
 	return []string{"--config", path}, nil
 }

@@ -66,7 +66,7 @@ func newDebug() *cobra.Command {
 		Example: debugExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if profile != 0 && (profile < time.Second || profile > 2*time.Minute) {
-				return &usageError{errors.New("--cpu-profile: want 1s to 2m, or 0 for none")}
+				return &usageError{errors.New("--cpu-profile must be between 1s and 2m, or 0 to skip the CPU profile")}
 			}
 			if err := t.open(cmd); err != nil {
 				return err

@@ -49,7 +49,7 @@ func newDigest() *cobra.Command {
 					return &usageError{fmt.Errorf("only the digest scheme has password hashes: want digest:NAME:PASSWORD, not %s:…", strings.SplitN(one, ":", 2)[0])}
 				}
 				if _, password, _ := strings.Cut(user, ":"); password == "" {
-					return &usageError{errors.New("the password is empty, so anybody could authenticate as this user")}
+					return &usageError{errors.New("the password is empty: choose one, or anybody could authenticate as this user")}
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), digestLine(user, cfg.DigestAlg))
 			}

@@ -79,7 +79,7 @@ func (l *logFlags) serverCommand() (func(zooCfg string) *exec.Cmd, error) {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find the troupe binary: %w", err)
+		return nil, fmt.Errorf("cannot find the path of the troupe binary: %w", err)
 	}
 	return func(zooCfg string) *exec.Cmd {
 		args := []string{"server", "--config", zooCfg}

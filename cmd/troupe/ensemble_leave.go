@@ -31,7 +31,7 @@ ensemble (ensemble.servers), and 'troupe ensemble resume' resumes them.
 'troupe ensemble add', remove and replace keep working meanwhile.`
 
 // errNotYet means that the ensemble did not apply a membership request before the timeout.
-var errNotYet = errors.New("timed out: the ensemble has not applied the membership request yet")
+var errNotYet = errors.New("timed out waiting for the ensemble to apply the membership request")
 
 func newMembershipCommand(w peermsg.MembershipRequest, short, long, done string) *cobra.Command {
 	var c configFlag
@@ -65,7 +65,7 @@ func requestMembership(ctx context.Context, cfg *config.Config, w peermsg.Member
 	const answerTime, pause = 15 * time.Second, 200 * time.Millisecond
 	t, err := local.NewTransport(ctx, cfg.DataDir, answerTime)
 	if err != nil {
-		return fmt.Errorf("no server of this Troupe version is running on the data directory %s, or its admin server is off: %w", cfg.DataDir, err)
+		return fmt.Errorf("cannot reach the server through the admin socket in %s; check that the server is running, and is the same Troupe release as this command: %w", cfg.DataDir, err)
 	}
 	for why := "the server has not answered yet"; ; {
 		done, now, err := requestMembershipOnce(ctx, &http.Client{Transport: t}, "http://localhost"+cfg.Admin.CommandURL+"/"+string(w))
@@ -92,7 +92,7 @@ func requestMembershipOnce(ctx context.Context, c *http.Client, url string) (don
 	}
 	r, err := c.Do(q)
 	if err != nil {
-		return false, "", fmt.Errorf("the server does not answer: %w", err)
+		return false, "", fmt.Errorf("the server does not answer the membership request: %w", err)
 	}
 	defer r.Body.Close()
 	var answer struct {

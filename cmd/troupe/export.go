@@ -61,7 +61,7 @@ func newExport() *cobra.Command {
 				return err
 			}
 			if to == "" {
-				return &usageError{errors.New("--to is missing: give the dataDir of the Apache ZooKeeper server to export to. To export a subtree as text, give --path instead")}
+				return &usageError{errors.New("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, or --path ZNODE to export a subtree as text")}
 			}
 			cfg, _, err := c.load()
 			if err != nil {

@@ -96,7 +96,7 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
 		if !pause(ctx) {
-			return "", nil, remote.Errorf(remote.Timeout, "the upgrade may or may not be finalized: 'troupe ensemble health' shows the cluster version")
+			return "", nil, remote.Errorf(remote.Timeout, "timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}
 	}
 }

@@ -33,7 +33,7 @@ func longFlags(root *cobra.Command, args []string) []string {
 // takesNoArgument is a cobra argument check that names the command in its error.
 func takesNoArgument(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return &usageError{fmt.Errorf("%s takes no argument, not %q", cmd.Name(), args[0])}
+		return &usageError{fmt.Errorf("the %s command takes no arguments, but got %q", cmd.Name(), args[0])}
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 			r.err = remote.WithCode(remote.Unreachable, err)
 		}
 	case canStop != "" && r.stopped == wire.Nobody:
-		r.err = remote.Errorf(remote.PreconditionFailed, "this server's id is not known: give it as --can-stop ID")
+		r.err = remote.Errorf(remote.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
 	case canStop != "":
 		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.stopped))
 	case report.Status == health.Degraded:
@@ -187,7 +187,7 @@ func (r healthResult) print(out io.Writer) error {
 	case r.OK:
 		fmt.Fprintf(out, "it is safe to stop server %d\n", r.stopped)
 	default:
-		return fmt.Errorf("not safe to stop: %w", r.err)
+		return fmt.Errorf("not safe to stop the server: %w", r.err)
 	}
 	return r.exit()
 }

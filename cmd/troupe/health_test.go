@@ -61,8 +61,8 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
 	expect(t, 0, "it is safe to stop", "ensemble", "health", "--server", asked.Addr, "--can-stop", fmt.Sprint(third+1))
-	expect(t, 1, "the server is not stopped", "stop", configOf(asked), "--keep-quorum")
-	expect(t, 1, "the server is not stopped", "restart", configOf(asked), "--keep-quorum")
+	expect(t, 1, "refusing to stop the server", "stop", configOf(asked), "--keep-quorum")
+	expect(t, 1, "refusing to stop the server", "restart", configOf(asked), "--keep-quorum")
 
 	expect(t, 0, "warning: stopping this server makes the ensemble unavailable", "stop", configOf(asked))
 	wait.NoError(t, func() error {

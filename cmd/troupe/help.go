@@ -89,7 +89,7 @@ func sectionList(title string, hits []manual.SearchHit, n int) string {
 }
 
 // effects has the labels that help prints before the description of a zoo.cfg key that Troupe ignores or refuses.
-var effects = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "refuses the start: it "}
+var effects = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "prevents startup: it "}
 
 // matchingSettings formats the keys whose name or description has all words of the query, as Markdown. Matches in the name come
 // first. It returns "" if there are none.

@@ -26,7 +26,7 @@ func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 		{"peerTimeout", []string{"  peerTimeout\n"}},
 		{"gomemlimit", []string{". Environment variables (troupe help configuration)"}},
 		{"autopurge", []string{"no effect: "}},
-		{"oraclePath", []string{"refuses the start: it "}},
+		{"oraclePath", []string{"prevents startup: it "}},
 		{"restore", []string{"troupe restore", "SEE ALSO", "(troupe help backups)"}},
 	} {
 		status, out, errs := do(append([]string{"help"}, strings.Fields(c.words)...)...)

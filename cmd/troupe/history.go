@@ -81,7 +81,7 @@ func newHistory() *cobra.Command {
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the znode path is missing")}
+			return &usageError{errors.New("the znode path is missing: give it as the first argument, as in 'troupe log /app'")}
 		}
 		if !strings.HasPrefix(args[0], "/") {
 			return &usageError{fmt.Errorf("the first argument must be the path of a znode, beginning with /, not %q", args[0])}
@@ -90,7 +90,7 @@ func newHistory() *cobra.Command {
 			query.Path = "/"
 		}
 		if dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" }); len(dirs) > 0 && (len(args) > 1 || c.path != "") {
-			return &usageError{errors.New("want --data or a zoo.cfg, and not both")}
+			return &usageError{errors.New("give either --data or a zoo.cfg, not both")}
 		}
 		if len(dirs) > 2 {
 			return &usageError{errors.New("--data can be given at most twice: once for a dataDir and once for its dataLogDir")}

@@ -77,7 +77,7 @@ func newImport() *cobra.Command {
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the file to import is missing")}
+			return &usageError{errors.New("the file to import is missing: give its path as an argument, or - for standard input")}
 		}
 		return zooCfg(cmd, args[1:])
 	}
@@ -101,7 +101,7 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
 	if nodes, err = subtree.ParseExport(content); err != nil {
-		return nil, fmt.Errorf("%s: %w. Nothing was written", file, err)
+		return nil, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil
 }

@@ -76,7 +76,7 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 		value, err = api.QuorumSecret(ctx, secret, p.name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("generating the quorum secret: %w. If pods cannot use the Kubernetes API, set the chart value quorumSecret", err)
+		return nil, fmt.Errorf("cannot generate the quorum secret: %w. If pods cannot use the Kubernetes API, set the chart value quorumSecret", err)
 	}
 	path := filepath.Join(s.confDir(), "generated-quorum-secret")
 	env.Variables = append(env.Variables, fileVariable+"="+path)
@@ -167,7 +167,7 @@ func (s *script) preStop([]string) int {
 		err = api.PreStop(context.Background(), podServer(hostname, zooCfg(s.confDir(), ""), log))
 	}
 	if err != nil {
-		printError(log, fmt.Errorf("preStop: stopping: %w", err))
+		printError(log, fmt.Errorf("preStop: the hook failed, so the server is stopping anyway: %w", err))
 	}
 	return 0
 }

@@ -44,7 +44,7 @@ func (s *script) stageRestore(args []string) int {
 		if plan, err = staging().RestorePlan(); plan != nil {
 			fmt.Fprintln(s.out, plan.ID)
 		} else if err == nil {
-			err = errors.New("no restore is staged")
+			err = errors.New("no restore is staged on this pod")
 		}
 	case len(args) > 0 && args[0] == "stage":
 		if err = s.refuseWhileCommitted(); err == nil {
@@ -122,7 +122,7 @@ func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Rea
 	}
 	zxid := resolvedZxid.FindStringSubmatch(result.String())
 	if zxid == nil {
-		return errors.New("cannot stage the restore: the output of 'troupe restore --dry-run' contains no zxid to restore to")
+		return errors.New("cannot stage the restore: its dry run did not report the zxid to restore to")
 	}
 	// Pin the zxid in the plan, since a backup in S3 keeps growing and all pods must restore the same state.
 	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
@@ -144,13 +144,13 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 	case plan == nil:
 		return err
 	case p.apiErr != nil:
-		return fmt.Errorf("restore %s is staged on this pod, but the StatefulSet annotation that says whether to apply it cannot be read: %w", plan.ID, p.apiErr)
+		return fmt.Errorf("cannot decide whether to apply the staged restore %s, because the StatefulSet's annotations cannot be read: %w", plan.ID, p.apiErr)
 	case p.set.Metadata.Annotations[kube.RestoreAnnotation] != plan.ID:
 		fmt.Fprintf(p.errs, "troupe: restore %s is staged but not committed: starting with the existing data\n", plan.ID)
 		return nil
 	}
 	if run(slices.Concat([]string{"restore", zooCfg(setup.ConfDir, ""), "--replace"}, plan.Args), p.out, p.errs) != 0 {
-		return fmt.Errorf("restore %s has failed. To start with the existing data, run: kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
+		return fmt.Errorf("restore %s has failed. To cancel it and start the server with its existing data, remove the restore annotation: kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
 	}
 	return dir.Clear()
 }

@@ -29,7 +29,7 @@ func newLogLevel() *cobra.Command {
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			cmd.PreRun(cmd, args) // cobra skips PreRun if PreRunE is set, so call it here
 			if !cmd.Flags().Changed("set") && duration != 0 || duration < 0 {
-				return &usageError{errors.New("--for needs --set, and a positive duration after which the log level is reset")}
+				return &usageError{errors.New("--for needs --set and a positive duration, as in --set debug --for 10m")}
 			}
 			if _, err := logs.ParseLevel(level); err != nil && cmd.Flags().Changed("set") {
 				return &usageError{err}

@@ -134,7 +134,7 @@ func knownCommand(root *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	err := fmt.Errorf("there is no command %q", args[0])
+	err := fmt.Errorf("unknown command %q", args[0])
 	root.SuggestionsMinimumDistance = max(1, min(2, len(args[0])/2)) // scale the edit distance with the length, or all short words would count as similar
 	if similar := root.SuggestionsFor(args[0]); len(similar) > 0 {
 		err = fmt.Errorf("%w; did you mean %s?", err, strings.Join(similar, " or "))

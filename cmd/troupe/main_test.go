@@ -25,16 +25,16 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 		want string
 		args []string
 	}{
-		{`there is no command "srever"; did you mean server?`, []string{"srever"}},
-		{"there is no command \"foo\"\n", []string{"foo"}},
+		{`unknown command "srever"; did you mean server?`, []string{"srever"}},
+		{"unknown command \"foo\"\n", []string{"foo"}},
 		{"unknown flag: --bogus", []string{"server", "--bogus"}},
 		{"unknown flag: --bogus", []string{"--bogus"}},
 		{"want only one zoo.cfg", []string{"start", "a", "b"}},
 		{"given twice", []string{"status", "--config", "a", "b"}},
 		{`--log-level is "loud"; want trace, debug`, []string{"server", "--log-level", "loud"}},
 		{`--log-level is "panic"; want trace, debug`, []string{"start", "--log-level", "panic"}},
-		{"version takes no argument", []string{"version", "please"}},
-		{"ensemble takes no argument", []string{"ensemble", "3"}},
+		{"the version command takes no arguments", []string{"version", "please"}},
+		{"the ensemble command takes no arguments", []string{"ensemble", "3"}},
 		{`--log-level is "loud"; want trace, debug`, []string{"ensemble", "--log-level", "loud"}},
 		{"invalid argument", []string{"stop", "--wait", "long"}},
 		{"names no server", []string{"ensemble", "members", "--server", ","}},

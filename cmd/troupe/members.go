@@ -55,10 +55,10 @@ func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
 	case len(args) == 0:
 		return nil
 	case len(args) > 1 || cmd.Flags().Changed("server"):
-		return &usageError{errors.New("want only one zoo.cfg, or else --server without a zoo.cfg")}
+		return &usageError{errors.New("give either one zoo.cfg or --server, not both")}
 	}
 	if _, err := os.Stat(args[0]); err != nil {
-		return &usageError{fmt.Errorf("want a zoo.cfg, or an address after --server: %w", err)}
+		return &usageError{fmt.Errorf("the argument must be a zoo.cfg (to give a server address, use --server): %w", err)}
 	}
 	cfg, err := config.LoadPartial(args[0])
 	if err == nil {
@@ -241,7 +241,7 @@ running. Stop the removed servers after this command has succeeded.`,
 		Example: `  troupe ensemble remove 4 --server zoo1.example:2181`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return &usageError{errors.New("want the id of the server to remove")}
+				return &usageError{errors.New("the server id is missing: give the id of each server to remove")}
 			}
 			return nil
 		},
@@ -292,14 +292,14 @@ returns when the new server has caught up. Until then, that server does not vote
 
 func noArgument(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return &usageError{fmt.Errorf("want no argument, not %q", args[0])}
+		return &usageError{fmt.Errorf("this command takes no arguments, but got %q", args[0])}
 	}
 	return nil
 }
 
 func oneServer(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return &usageError{errors.New("want one server line as the argument, in quotes because of the semicolon: 'N=host:2888:3888;2181'")}
+		return &usageError{errors.New("give exactly one server line as the argument, and quote it for the shell, as in '4=host:2888:3888;2181'")}
 	}
 	return nil
 }

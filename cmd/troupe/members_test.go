@@ -44,7 +44,7 @@ func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	}
 	settled(t, e)
 	_, second, _ := strings.Cut(all[1], ":")
-	expect(t, 1, "server 2 answers at", "ensemble", "add", strings.ReplaceAll(third, ";"+port, ";"+second), "--server", one)
+	expect(t, 1, "belongs to server 2, not to server 3", "ensemble", "add", strings.ReplaceAll(third, ";"+port, ";"+second), "--server", one)
 	expect(t, 0, "server 3 has been added", "ensemble", "add", "server."+third, "--server", one)
 
 	settled(t, e)

@@ -49,7 +49,7 @@ func newMigrate() *cobra.Command {
 		Example: migrateExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 || len(m.from) == 0 || len(m.to) == 0 {
-				return &usageError{errors.New("want --from HOST:PORT and --to HOST:PORT, and no arguments")}
+				return &usageError{errors.New("migrate needs --from HOST:PORT (ClickHouse Keeper) and --to HOST:PORT (Troupe), and takes no arguments")}
 			}
 			return m.parseCounters()
 		},
@@ -95,13 +95,13 @@ func (m *migration) run(ctx context.Context, errs io.Writer) (r migrate.Result, 
 	o.Servers = m.to
 	troupe, err := subtree.Dial(ctx, o, auth)
 	if err != nil {
-		return r, fmt.Errorf("connect to Troupe: %w", err)
+		return r, fmt.Errorf("cannot connect to Troupe (--to): %w", err)
 	}
 	defer troupe.Close()
 	o.Servers, o.Login = m.from, nil // Keeper has no SASL
 	keeper, err := subtree.DialKeeper(ctx, o, auth)
 	if err != nil {
-		return r, fmt.Errorf("connect to Keeper: %w", err)
+		return r, fmt.Errorf("cannot connect to ClickHouse Keeper (--from): %w", err)
 	}
 	defer keeper.Close()
 	m.Progress = progress.New(errs)

@@ -76,7 +76,7 @@ func newRestore() *cobra.Command {
 			case !ofSubtree:
 				err = refuseFlags(cmd, "needs --path, the subtree to restore", subtreeOnlyFlags...)
 			case dryRun && partial.apply:
-				err = &usageError{errors.New("want --dry-run or --apply, and not both")}
+				err = &usageError{errors.New("--dry-run and --apply cannot be combined")}
 			default:
 				err = refuseFlags(cmd, "replaces all data of a server, and cannot be combined with --path; see --overwrite", "replace")
 			}
@@ -128,7 +128,7 @@ func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarg
 
 func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 	if done.DamagedFileErr != nil {
-		fmt.Fprintf(errs, "warning: the backup is damaged: %v. This state was restored completely; others may be lost\n", done.DamagedFileErr)
+		fmt.Fprintf(errs, "warning: the backup is damaged: %v. The requested restore point is intact, but others may be lost\n", done.DamagedFileErr)
 	}
 	if done.DigestMismatch != nil {
 		fmt.Fprintf(errs, "warning: %v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches\n", done.DigestMismatch)
@@ -153,7 +153,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	}
 	held, err := daemon.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
 	if errors.Is(err, daemon.ErrAlreadyRunning) {
-		return fmt.Errorf("%w: %s: stop it first, with 'troupe stop%s'. Nothing was changed", daemon.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
+		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed", daemon.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
 	}
 	if err != nil {
 		return err

@@ -53,13 +53,13 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 	defer conn.Close()
 	cfg := r.servers.cfg
 	if cfg != nil && !cfg.Admin.Restore && r.apply {
-		return remote.Errorf(remote.PreconditionFailed, "admin.restore.enabled=false forbids restores. Nothing was changed")
+		return remote.Errorf(remote.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
 	}
 	if can, err := conn.SupportsSettingVersions(ctx); err != nil {
 		return err
 	} else if !can {
-		return remote.Errorf(remote.PreconditionFailed, "a subtree restore needs cluster version %d, so that versions and sequence numbers do not repeat: upgrade all servers and "+
-			"run 'troupe ensemble finalize'. Servers that follow Apache ZooKeeper have to take over first. Nothing was changed", schema.ClusterVersionSubtreeRestore)
+		return remote.Errorf(remote.PreconditionFailed, "nothing was restored: a subtree restore needs cluster version %d. Upgrade all servers and "+
+			"run 'troupe ensemble finalize'; during a migration from Apache ZooKeeper, finish 'troupe takeover' first", schema.ClusterVersionSubtreeRestore)
 	}
 	var o backup.Options
 	if cfg != nil {
@@ -74,13 +74,13 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 		return err
 	}
 	if x.BackupEndsBeforeTarget {
-		fmt.Fprintln(errs, "warning: the backup ends before that time")
+		fmt.Fprintln(errs, "warning: the backup ends before the requested restore time")
 	}
 	if x.ClockJump != nil {
 		fmt.Fprintf(errs, "warning: %v\n", x.ClockJump)
 	}
 	for _, gap := range x.LogGaps {
-		fmt.Fprintf(errs, "warning: %s. Versions and sequence numbers of restored znodes are raised by a margin of 1,000,000 instead\n", gap)
+		fmt.Fprintf(errs, "warning: %s. To prevent reuse, the versions and sequence numbers of restored znodes are raised by a margin of 1,000,000\n", gap)
 	}
 	r.plan.Progress, r.plan.SkipPath = store.Progress, func(path string) bool { return x.ChangedPaths[path] }
 	plan, err := subtree.NewPlan(ctx, conn, x.Nodes, r.plan.Options)

@@ -78,7 +78,7 @@ func (b *startOptions) check(errs io.Writer) (*config.Config, error) {
 		return nil, err
 	}
 	if _, port := daemon.ClientAddress(cfg); port == 0 {
-		return nil, errors.New("clientPort=0 takes any free port, which clients would not know: set a fixed port for a background server")
+		return nil, errors.New("clientPort=0 (any free port) is not supported for a background server, because clients could not find the port: set a fixed port")
 	}
 	return cfg, nil
 }
@@ -109,12 +109,12 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	noted := takeover.HasStaleDataWarningFile(cfg)
 	s, err := b.launch(cfg)
 	if err == nil && !s.Ready && b.wait > 0 {
-		err = fmt.Errorf("the server does not serve clients yet; process %d is still starting, see %s", s.Pid, logPath)
+		err = fmt.Errorf("the server (process %d) is still starting and does not serve clients yet: see its log, %s", s.Pid, logPath)
 	}
 	if err != nil {
 		fmt.Fprintln(out, "FAILED TO START")
 		if running, ok := errors.AsType[*daemon.AlreadyRunningError](err); ok && running.Pid > 0 {
-			return fmt.Errorf("already running as process %d: %w", running.Pid, daemon.ErrAlreadyRunning)
+			return fmt.Errorf("the server is already running as process %d: %w", running.Pid, daemon.ErrAlreadyRunning)
 		}
 		return err
 	}

@@ -96,19 +96,19 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	case err != nil:
 		return err
 	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
-		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one crashed; see %s", cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
+		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process crashed; see %s", cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
 		if why := daemon.ExitReason(cfg.DataDir); why != "" {
-			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one exited with this error: %s", cfg.DataDir, why)
+			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited with this error: %s", cfg.DataDir, why)
 		}
 		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
-			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one exited without recording a reason; is the disk full? See 'troupe help troubleshooting'", cfg.DataDir)
+			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'", cfg.DataDir)
 		}
 		return remote.Errorf(remote.NotRunning, "no server runs on %s", cfg.DataDir)
 	}
 	host, port := daemon.ClientAddress(cfg)
 	if port == 0 {
-		return fmt.Errorf("%s its port is unknown, because clientPort=0 selects any free port: see its log", what)
+		return fmt.Errorf("%s its status cannot be checked, because clientPort=0 selects any free port: the server's log shows which one", what)
 	}
 	fmt.Fprintf(out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, host, cfg.Secure.Only)
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only

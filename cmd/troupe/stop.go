@@ -75,7 +75,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	switch r := t.awaitHealth(ctx, "self", 0); {
 	case r.OK:
 	case g.refuse:
-		return remote.Errorf(remote.PreconditionFailed, "the server is not stopped (--keep-quorum): %w", r.err)
+		return remote.Errorf(remote.PreconditionFailed, "refusing to stop the server, because --keep-quorum is set: %w", r.err)
 	case r.Status != health.Unavailable:
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stopping this server makes the ensemble unavailable: %v\n", r.err)
 	}

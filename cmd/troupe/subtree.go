@@ -124,7 +124,7 @@ func znodeFlag(name, value string) (string, error) {
 	case !wire.ValidKeeperPath(value):
 		return "", &usageError{fmt.Errorf("--%s is %q; want the path of a znode, as in /app", name, value)}
 	case subtree.IsSystemPath(value):
-		return "", &usageError{fmt.Errorf("--%s: %s is reserved for the server", name, subtree.QuotePath(value))}
+		return "", &usageError{fmt.Errorf("invalid --%s: %s is a system path, which is reserved for the server", name, subtree.QuotePath(value))}
 	}
 	return value, nil
 }
@@ -166,7 +166,7 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("%w\nThe subtree is incomplete. Run the same command again to finish it", err)
 	case len(done.Conflicts) > 0:
-		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. Do a dry run to see what still differs", len(done.Conflicts))
+		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. Run the command with --dry-run to see what still differs", len(done.Conflicts))
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
 	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
 		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") && strings.HasSuffix(c.Path, "/log_pointer")
 	}) {
-		fmt.Fprintln(errs, "warning: this is metadata of ClickHouse's replicated tables. If the tables were written since, it contradicts their disks: use SYSTEM RESTORE REPLICA instead")
+		fmt.Fprintln(errs, "warning: this is metadata of ClickHouse's replicated tables. If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
 	}
 }
 

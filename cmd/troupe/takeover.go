@@ -73,7 +73,7 @@ func newTakeover() *cobra.Command {
 				return &usageError{errors.New("--result only reports the outcome of the last takeover, and cannot be combined with other flags")}
 			}
 			if !o.result && o.reconfigure == (len(o.closed) > 0) {
-				return &usageError{errors.New("a takeover needs either --closed with the client addresses of all old ZooKeeper servers (after you have closed those ports), or --reconfigure")}
+				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: close the old ZooKeeper servers' client ports and list their addresses with --closed, or use --reconfigure (ZooKeeper 3.5 or later)")}
 			}
 			cfg, err := c.loadPartial()
 			if err != nil {
@@ -90,7 +90,7 @@ func newTakeover() *cobra.Command {
 			case cut != 0 && o.result:
 				return reportOutcome(cmd.Context(), cfg, cut, nil, cmd.OutOrStdout())
 			case cut != 0:
-				return fmt.Errorf("the old ensemble has handed over already: Troupe took over from ZooKeeper after zxid %v: 'troupe takeover --result' shows the next step", cut)
+				return fmt.Errorf("the old ZooKeeper ensemble has handed over already, at zxid %v: run 'troupe takeover --result' for the next step", cut)
 			case o.result:
 				last, err := apache.TakeoverResult(cfg.DataDir)
 				return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
@@ -111,7 +111,7 @@ func newTakeover() *cobra.Command {
 func handedOver(cfg *config.Config) (wire.Zxid, error) {
 	known, err := metadata.LoadMigrationState(cfg.DataDir, nil)
 	if err == nil && known.SplitBrainReport != "" && len(cfg.Follow) > 0 {
-		err = fmt.Errorf("taken over, but %s", known.SplitBrainReport)
+		err = fmt.Errorf("the takeover has finished, but a problem remains: %s", known.SplitBrainReport)
 	}
 	return known.CutoverZxid, err
 }
@@ -122,11 +122,11 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 	case errors.Is(err, apache.ErrTakeoverInProgress):
 		return fmt.Errorf("%w; check again with 'troupe takeover --result'", err)
 	case err != nil:
-		return fmt.Errorf("nothing has changed: %w", err)
+		return fmt.Errorf("the takeover did not happen, and nothing has changed: %w", err)
 	}
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
-		return fmt.Errorf("%w: the old ensemble has handed over, and the new one has no leader yet; 'troupe status' says why. "+
-			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrTakeoverInProgress)
+		return fmt.Errorf("%w: the old ensemble has handed over, but the new one has no leader yet (see 'troupe status'). "+
+			"Leave the old servers running: a new server may still need their last writes. Check again with 'troupe takeover --result'", apache.ErrTakeoverInProgress)
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
@@ -169,10 +169,10 @@ func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); err != nil {
 		return 0, err
 	} else if !running {
-		return 0, fmt.Errorf("no server runs on %s", cfg.DataDir)
+		return 0, fmt.Errorf("no server runs on the data directory %s: start the server before the takeover", cfg.DataDir)
 	}
 	if len(cfg.Follow) == 0 {
-		return 0, errors.New("nothing to take over: this server follows no ensemble of Apache ZooKeeper, because its configuration has no follow= line")
+		return 0, errors.New("nothing to take over: this server is not replicating from Apache ZooKeeper, because its zoo.cfg has no follow= line")
 	}
 	for _, address := range o.closed {
 		if err := verifyPortClosed(interrupted, address); err != nil {
@@ -195,7 +195,7 @@ func verifyPortClosed(ctx context.Context, address string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("%s could not be checked: %w", address, err)
+		return fmt.Errorf("cannot check whether the old ZooKeeper client port %s is closed: %w", address, err)
 	}
 	_ = conn.Close() // the connection was only a probe
 	return fmt.Errorf("the old ZooKeeper server at %s still accepts clients, whose writes would be lost: restart that server without its clientPort", address)
@@ -208,17 +208,17 @@ func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) 
 		port := cfg.ClientPortOf(s)
 		if port == 0 {
 			return fmt.Errorf("cannot check whether server.%d follows the old ensemble, because its client port is unknown: "+
-				"on all new servers, add its client port to its line, as in server.%[1]d=HOST:2888:3888;2181", s.ID)
+				"add the port to the zoo.cfg of every new server, as in server.%[1]d=HOST:2888:3888;2181", s.ID)
 		}
 		other := *cfg
 		other.ClientAddress, other.ClientPort, other.Secure = s.Host, port, config.Secure{} // probe without TLS
 		address := net.JoinHostPort(s.Host, strconv.Itoa(port))
 		mode, err := daemon.ServerMode(ctx, &other)
 		if err != nil {
-			return fmt.Errorf("the new server at %s does not follow the old ensemble: %w", address, err)
+			return fmt.Errorf("cannot confirm that the new Troupe server at %s follows the old ZooKeeper ensemble: %w", address, err)
 		}
 		if mode != "observer" {
-			return fmt.Errorf("the new server at %s does not follow the old ensemble: it is %s, not an observer", address, mode)
+			return fmt.Errorf("the new Troupe server at %s does not follow the old ensemble: its mode is %s, but must be observer before a takeover", address, mode)
 		}
 		fmt.Fprintf(out, "%s follows the old ensemble.\n", address)
 	}

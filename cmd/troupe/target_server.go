@@ -61,7 +61,7 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 	}
 	switch {
 	case t.server != "" && t.http != "", (t.server != "" || t.http != "") && t.file.path != "":
-		return &usageError{errors.New("want only one of a zoo.cfg, --server and --admin")}
+		return &usageError{errors.New("give only one of a zoo.cfg, --server and --admin to select the server")}
 	case t.server != "":
 		if t.servers, _, err = client.ParseServers(t.server); err != nil {
 			return &usageError{err}
@@ -208,7 +208,7 @@ func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
 func fetchHealth(ctx context.Context, admin *remote.AdminClient) (r health.Report, err error) {
 	status, body, err := admin.GetUnauthenticated(ctx, "/health")
 	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
-		err = fmt.Errorf("/health returned status %d and no report: the server may run an earlier release", status)
+		err = fmt.Errorf("the admin server answered /health with HTTP status %d and no health report: it may be running an earlier release", status)
 	}
 	return r, err
 }

@@ -88,7 +88,7 @@ func newTop() *cobra.Command {
 			case !known:
 				return &usageError{fmt.Errorf("--sort is %q; want one of %s", t.sort, keys)}
 			case t.limit < 1 || t.limit > 1000:
-				return &usageError{fmt.Errorf("--limit is %d; want one from 1 to 1000", t.limit)}
+				return &usageError{fmt.Errorf("--limit is %d; want a number from 1 to 1000", t.limit)}
 			case t.interval < time.Second:
 				return &usageError{fmt.Errorf("--interval is %v; want at least 1s, because servers update their rates once per second", t.interval)}
 			}

@@ -52,7 +52,7 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 		case r.LeaderID == answer.To:
 			return fmt.Sprintf("leadership is transferred from server %d to server %d", answer.From, answer.To), answer, nil
 		default:
-			return "", nil, fmt.Errorf("the leadership transfer missed its target: server %d was elected instead of server %d", r.LeaderID, answer.To)
+			return "", nil, fmt.Errorf("leadership moved to the wrong server: server %d was elected instead of server %d", r.LeaderID, answer.To)
 		}
 	}
 	return "", nil, remote.Errorf(remote.Timeout, "server %d has not become the leader in time: see 'troupe ensemble health'", answer.To)

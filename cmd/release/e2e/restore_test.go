@@ -176,7 +176,7 @@ func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
 	n.stopAll()
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore="+id)
 	n.scale(1)
-	n.awaitOutput("To start with the existing data", "logs", "zk-0", "-c", "zookeeper")
+	n.awaitOutput("start the server with its existing data", "logs", "zk-0", "-c", "zookeeper")
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore-")
 	n.verify(1)
 }

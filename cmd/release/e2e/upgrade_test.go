@@ -19,7 +19,7 @@ func TestUpgrade_StopsAtABadValueAndRollsBack(t *testing.T) {
 	n.step("the log volume cannot be removed")
 	_, err := n.try(nil, *helmPath, "upgrade", "zk", n.chart(), "--reuse-values", "--set", "persistence.log.size=")
 	n.refused(err, "pre-upgrade")
-	n.contains("the hook's log", n.kubectl("logs", "job/zk-pre-upgrade"), "datalog cannot be added to or removed")
+	n.contains("the hook's log", n.kubectl("logs", "job/zk-pre-upgrade"), "datalog cannot be added or removed")
 	n.uninstall()
 	n.install("persistence.log.size=1Gi")
 	n.verify(3)

@@ -127,8 +127,8 @@ func (s *source) verifyServer(ctx context.Context) error {
 	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
 	if err != nil {
 		if s.exposesPassword() {
-			return fmt.Errorf("the password is not sent, because any process could be listening at %s. Set admin.forceHttps=true on the server, or run the backup on "+
-				"the server's machine with the same Troupe release, to use the admin socket in its dataDir: %w", s.url, err)
+			return fmt.Errorf("the password is not sent, because the admin server at %s cannot be authenticated: set admin.forceHttps=true on the server, or run the backup on "+
+				"the server's machine with the same Troupe release. Cannot use the local admin socket: %w", s.url, err)
 		}
 		return nil // no password would be sent in clear text, so no verification is needed
 	}
@@ -204,7 +204,7 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 	}
 	header, err := s.authHeader()
 	if err != nil {
-		return nil, fmt.Errorf("authenticate with Kerberos: %w", err)
+		return nil, fmt.Errorf("cannot authenticate to the admin server with Kerberos: %w", err)
 	}
 	if s.verified || !s.exposesPassword() {
 		q.Header.Set("Authorization", header)
@@ -252,7 +252,7 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 	case r.StatusCode == http.StatusTooManyRequests && r.Header.Get("Retry-After") == "":
 		return nil, &busyError{fmt.Errorf("%s: %s", q.URL, why)}
 	case r.StatusCode == http.StatusGone:
-		return nil, &logGapError{"this server's log does not reach back to the last backup"}
+		return nil, &logGapError{"this server's transaction log does not reach back to the last backup"}
 	}
 	return nil, fmt.Errorf("%s: %s", q.URL, why)
 }
@@ -303,7 +303,7 @@ func (s *source) ask(ctx context.Context, command string, answer any) error {
 		err = errors.Join(json.Unmarshal(b, &failed), json.Unmarshal(b, answer))
 	}
 	if err == nil && failed.Error != "" { // a server that does not serve clients says so with status 200
-		err = fmt.Errorf("%s; run 'troupe status' on that server for the reason", failed.Error)
+		err = fmt.Errorf("cannot back up from this server: %s; run 'troupe status' on the server for the reason", failed.Error)
 	}
 	if err != nil {
 		return fmt.Errorf("%s/%s: %w", s.url, command, err)
@@ -323,7 +323,7 @@ func (s *source) check(ctx context.Context) error {
 	}
 	s.learnID(its.ID)
 	if its.Port != s.cfg.ClientPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
-		return fmt.Errorf("%s is the admin server of a different server than the one to back up, with clientPort=%d and its data in %s: give each server its own admin.serverPort", s.url, its.Port, its.Data)
+		return fmt.Errorf("the admin server at %s belongs to a different server (clientPort=%d, data in %s), not to the one to back up: give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
 }

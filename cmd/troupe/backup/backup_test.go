@@ -126,7 +126,7 @@ func TestBaseSnapshot_RestoreStartsFromNearestSnapshotWithGaplessLog(t *testing.
 
 // A target time resolves to the last transaction up to that time. A log file is read only if it spans that time.
 func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
-	for clock, want := range map[string]string{"12:08": "the backup begins at", "12:20": "0x20", "12:30": "has no state between", "12:55": "0x60 late"} {
+	for clock, want := range map[string]string{"12:08": "the backup begins at", "12:20": "0x20", "12:30": "cannot restore to a time between", "12:55": "0x60 late"} {
 		when, err := time.Parse("2006-01-02 15:04", "2026-03-01 "+clock)
 		if err != nil {
 			t.Fatal(err)

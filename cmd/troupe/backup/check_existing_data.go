@@ -49,7 +49,7 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 	standing, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 	switch {
 	case errors.Is(foreign, persistence.ErrUnimportedZooKeeperData):
-		return nil, fmt.Errorf("%s has the data of an Apache ZooKeeper: move its version-2 away first", cfg.DataDir)
+		return nil, fmt.Errorf("cannot restore into %s, which contains Apache ZooKeeper data: move its version-2 directory away first", cfg.DataDir)
 	case err != nil:
 		p.hasData, p.readErr = true, err
 	case standing.HasData:
@@ -86,17 +86,17 @@ func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znod
 			return err
 		}
 		if other {
-			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: they have no znode in common. To restore it anyway, move those data away first", p.cfg.DataDir)
+			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: they have no znode in common. To restore the backup anyway, move the existing data away first", p.cfg.DataDir)
 		}
 		what = fmt.Sprintf("%s has data, at zxid %v", p.cfg.DataDir, p.at)
 		if zxid < p.at {
-			what += fmt.Sprintf(", and the backup is older: of zxid %v, at %s", zxid, at.Local().Format(time.RFC3339))
+			what += fmt.Sprintf(", and the backup is older (zxid %v, %s)", zxid, at.Local().Format(time.RFC3339))
 		}
 	}
 	if replace {
 		return nil
 	}
-	return fmt.Errorf("%s. Nothing was changed; --replace moves those data aside and restores the backup", what)
+	return fmt.Errorf("%s. Nothing was changed; pass --replace to move the existing data aside and restore the backup", what)
 }
 
 // unrelated reports whether the backup is from another ensemble. That is so if both trees have client-created znodes

@@ -13,7 +13,7 @@ func (p *FileEntry) checkSize(dir storage) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s is missing", p.File)
 	case err == nil && size != p.Bytes:
-		return fmt.Errorf("%s has %d bytes, want %d", p.File, size, p.Bytes)
+		return fmt.Errorf("%s has %d bytes, but the backup's manifest lists %d", p.File, size, p.Bytes)
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func (j *ClockJump) String() string {
 	if j.ClockWasAhead {
 		than, are = "later than those after them", "in the restored state"
 	}
-	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have times such as %s, %s. They are %s; --zxid restores the state after any other transaction",
+	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have timestamps such as %s, which are %s. These transactions are %s; use --zxid to choose another restore point",
 		j.FirstZxid, j.LastZxid, form(j.LastTxnTime), than, are)
 }
 

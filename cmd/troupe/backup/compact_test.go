@@ -101,7 +101,7 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		"":                            func(string, *Manifest) error { return nil },
 		"is missing":                  func(dir string, m *Manifest) error { return os.Remove(filepath.Join(dir, m.Logs[0].File)) },
 		"does not match its checksum": func(dir string, m *Manifest) error { return corruptFile(filepath.Join(dir, m.Logs[0].File)) },
-		"and the server had 1234":     func(dir string, m *Manifest) error { m.Logs[0].Digest = "1234"; return m.store(directory(dir)) },
+		"but the server had 1234":     func(dir string, m *Manifest) error { m.Logs[0].Digest = "1234"; return m.store(directory(dir)) },
 	} {
 		dir, m := sampleBackup(t)
 		if err := harm(dir, m); err != nil {

@@ -81,7 +81,7 @@ func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Con
 func (c *Scheduler) report(r *Result, took time.Duration) {
 	if r.LogGapReason != "" {
 		c.gaps.Inc()
-		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).Msg("the backup could not extend its copy of the transaction log, so it copied a new snapshot; some earlier points in time may not be restorable")
+		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).Msg("an incremental backup was not possible, so a full snapshot was taken instead; some earlier points in time may not be restorable")
 	}
 	if r.SyncErr != nil {
 		c.log.Warn().Str("code", "backup_stale_source").Err(r.SyncErr).Msg("the backup may lack the latest writes: the server could not sync with its leader")

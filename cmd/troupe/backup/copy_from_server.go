@@ -37,7 +37,7 @@ func (t *run) copySnapshot(ctx context.Context) error {
 	defer r.Body.Close()
 	s := SnapshotFile{Time: t.toServerTime(began), Digest: digestIn(r)}
 	if err := s.Zxid.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
-		return fmt.Errorf("%s/snapshot does not report its zxid: %w", t.url, err)
+		return fmt.Errorf("the response from %s/snapshot has no valid last_zxid header: %w", t.url, err)
 	}
 	if n := len(t.m.Snapshots); n > 0 {
 		if s.Zxid < t.m.last() {
@@ -96,8 +96,8 @@ func (t *run) addSnapshot(s SnapshotFile, mark *TxnID) {
 }
 
 func (t *run) errBehind(at Zxid) error {
-	return fmt.Errorf("the server is at zxid %v, but the backup in %s is already at %v: the server is behind, or belongs to another ensemble. "+
-		"If the server's data were rolled back by hand, back up to a new location", at, t.Destination, t.m.last())
+	return fmt.Errorf("the server is at zxid %v, but the backup in %s is already at %v: the server is behind the backup, or belongs to another ensemble. "+
+		"If you rolled the server's data back manually, back up to a new location", at, t.Destination, t.m.last())
 }
 
 // fetchTxnID returns the TxnID of the transaction with a zxid, or nil if the server no longer has it or cannot serve
@@ -133,11 +133,11 @@ func (t *run) transactions(ctx context.Context, from, to Zxid) (*serverLog, erro
 		return nil, err
 	}
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/json") {
-		return nil, errors.Join(&logGapError{"the server's release cannot send its log"}, r.Body.Close())
+		return nil, errors.Join(&logGapError{"the server's release is too old to send its transaction log"}, r.Body.Close())
 	}
 	l := &serverLog{ReadCloser: r.Body, digest: digestIn(r)}
 	if err := l.upto.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s/transactions does not report its last zxid: %w", t.url, err), r.Body.Close())
+		return nil, errors.Join(fmt.Errorf("the response from %s/transactions has no valid last_zxid header: %w", t.url, err), r.Body.Close())
 	}
 	return l, nil
 }
@@ -267,7 +267,7 @@ func (t *run) sameEnsemble() error {
 	if logged, err := t.m.hasTxn(t.dir, newest); logged || err != nil {
 		return err
 	}
-	return fmt.Errorf("the backup in %s belongs to another ensemble: the backup and this server have no znode in common. Use another location", t.Destination)
+	return fmt.Errorf("the backup in %s belongs to another ensemble: it has no znode in common with this server. Back up to another location", t.Destination)
 }
 
 // hasTxn reports whether an intact log file of the backup contains the transaction with this zxid and timestamp.

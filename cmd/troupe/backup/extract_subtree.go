@@ -76,20 +76,20 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 	if err := x.replay(s, m, min(moment.zxid, m.Zxid)); err != nil {
 		return nil, err
 	}
-	unread := errors.New("the servers' transaction log was not read, because no zoo.cfg was given to locate their admin server")
+	unread := errors.New("cannot fetch transactions newer than the backup from the running servers: pass a zoo.cfg, which has the admin server's address")
 	if cfg != nil {
 		s.Progress.Start("Reading the servers' log", 0, "")
 		unread = tail(ctx, s, m, cfg, o, x.step)
 	}
 	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
-		return nil, errors.Join(fmt.Errorf("zxid %v is not in the backup, which ends at %v, nor in the servers' log", moment.zxid, m.Zxid), unread)
+		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, and that zxid was not found in the running servers' transaction log", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
 		x.BackupEndsBeforeTarget = moment.late && unread != nil
 		x.capture()
 	}
 	if len(x.Nodes) == 0 {
-		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). 'troupe log' shows when it was deleted; select an earlier state with --zxid or --time",
+		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, form(x.Time))
 	}
 	if unread != nil {

@@ -158,7 +158,7 @@ func IsBackupDir(dir string) bool {
 func read(dir storage) (*Manifest, error) {
 	b, version, err := dir.manifest()
 	if errors.Is(err, fs.ErrNotExist) && !dir.exclusive() {
-		return nil, fmt.Errorf("%s %w: it has no %s", dir, errNoBackup, manifestFile)
+		return nil, fmt.Errorf("%s %w: its manifest file %s is missing", dir, errNoBackup, manifestFile)
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, noBackup(dir.String())
@@ -197,13 +197,13 @@ func noBackup(path string) error {
 		return err
 	}
 	if !at.IsDir() {
-		return fmt.Errorf("%s is a file: name the directory that contains the backup instead", path)
+		return fmt.Errorf("%s is a file, not a backup: give the backup's directory", path)
 	}
 	hint := ""
 	if inside, _ := fs.Glob(os.DirFS(path), "*/"+manifestFile); len(inside) > 0 {
-		hint = fmt.Sprintf("; %s is one", filepath.Join(path, filepath.Dir(inside[len(inside)-1])))
+		hint = fmt.Sprintf("; did you mean %s?", filepath.Join(path, filepath.Dir(inside[len(inside)-1])))
 	}
-	return fmt.Errorf("%s %w: it has no %s%s", path, errNoBackup, manifestFile, hint)
+	return fmt.Errorf("%s %w: its manifest file %s is missing%s", path, errNoBackup, manifestFile, hint)
 }
 
 // valid reports whether the files in the manifest have valid names and zxids.

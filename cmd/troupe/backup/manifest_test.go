@@ -13,9 +13,9 @@ func TestRead_ErrorExplainsThatPathHasNoBackup(t *testing.T) {
 	dir, _ := sampleBackup(t)
 	for path, want := range map[string]string{
 		filepath.Join(dir, "nothing"):      "no such file",
-		filepath.Join(dir, manifestFile):   "is a file: name the directory",
-		filepath.Join(dir, logDir):         "is not a backup: it has no manifest.json",
-		filepath.Dir(dir):                  "; " + dir + " is one",
+		filepath.Join(dir, manifestFile):   "is a file, not a backup",
+		filepath.Join(dir, logDir):         "is not a backup: its manifest file manifest.json is missing",
+		filepath.Dir(dir):                  "; did you mean " + dir + "?",
 		filepath.Join(dir, logDir, "none"): "no such file",
 	} {
 		if _, err := read(directory(path)); err == nil || !strings.Contains(err.Error(), want) {

@@ -28,7 +28,7 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 	}
 	last, err := serverlist.Parse(t.Membership)
 	if err != nil {
-		return s, fmt.Errorf("the ensemble's membership: %w", err)
+		return s, fmt.Errorf("cannot parse the ensemble membership to restore: %w", err)
 	}
 	s.MissingInConfig, s.OnlyInConfig = last.ServersNotIn(p.cfg.List()), p.cfg.List().ServersNotIn(last)
 	if s.UsesStoredMembership = p.version != 0 || len(s.OnlyInConfig) == 0; !s.UsesStoredMembership {

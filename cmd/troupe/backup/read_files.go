@@ -29,7 +29,7 @@ func (s *SnapshotFile) into(dir storage, t zookeeper.Tree) error {
 	return s.read(dir, func(in io.Reader) error {
 		found, err := zookeeper.ReadSnapshot(in, t)
 		if err == nil && !found.ConsistentAtZxid {
-			err = errors.New("the snapshot's znodes do not match its checksum")
+			err = errors.New("the znodes in the snapshot do not match the snapshot's checksum")
 		}
 		if err != nil {
 			return damaged(dir, "%s: %v", s.File, err)

@@ -48,7 +48,7 @@ func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 		if i == len(m.Snapshots)-1 {
 			return nil, fmt.Errorf("zxid %v is not in the backup, which ends at %v", z, end)
 		}
-		return nil, fmt.Errorf("zxid %v is not in the backup: the log between %v and %v was purged before it was copied", z, end, m.Snapshots[i+1].Zxid)
+		return nil, fmt.Errorf("zxid %v is not in the backup: the server purged its transaction log between %v and %v before it was backed up", z, end, m.Snapshots[i+1].Zxid)
 	}
 	return nil, fmt.Errorf("zxid %v is not in the backup, which begins at %v", z, m.Snapshots[0].Zxid)
 }
@@ -109,7 +109,7 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 		case c.kept.zxid == 0 && i == 0:
 			return f, fmt.Errorf("the backup begins at %s, after the requested restore time %s", form(begin), form(t))
 		case c.kept.zxid == 0:
-			return f, fmt.Errorf("the backup has no state between %s and %s: the server purged that part of its transaction log before it was copied", form(all[i-1].until), form(begin))
+			return f, fmt.Errorf("cannot restore to a time between %s and %s: the backup has a gap there, because the server purged that part of its transaction log before it was backed up", form(all[i-1].until), form(begin))
 		}
 		if f.zxid = c.kept.zxid; c.jump.jumpMillis > 0 {
 			f.jump = &c.jump

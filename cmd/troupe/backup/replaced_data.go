@@ -55,7 +55,7 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	for _, kind := range []string{"state", "log"} {
 		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
 		if i < 0 {
-			return "", "", "", fmt.Errorf("%s %w: a restore moves old data aside in both dataDir and dataLogDir, under the same directory name; pass the other directory with a second --data", dirs[0], errPartialData)
+			return "", "", "", fmt.Errorf("%s %w: an earlier restore saved the old data in two directories of this name, in dataDir and in dataLogDir; pass the other one with a second --data", dirs[0], errPartialData)
 		}
 		dir, err := filepath.Abs(dirs[i])
 		if err == nil {
@@ -83,7 +83,7 @@ type movedData struct {
 func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData, err error) {
 	parent, state, logs, err := SymlinkDataDirs(dir, filepath.Join(cfg.DataLogDir, filepath.Base(filepath.Clean(dir))))
 	if errors.Is(err, errPartialData) {
-		return nil, fmt.Errorf("%s %w, and the rest is not in %s", dir, errPartialData, cfg.DataLogDir)
+		return nil, fmt.Errorf("%s %w: the matching directory in dataLogDir (%s) is missing or incomplete", dir, errPartialData, cfg.DataLogDir)
 	}
 	if err != nil {
 		return nil, err

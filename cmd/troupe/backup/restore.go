@@ -143,7 +143,7 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
-			return nil, fmt.Errorf("%s is not a backup but a server's data directory, which has a single state, so --zxid and --time do not apply", r.dir)
+			return nil, fmt.Errorf("--zxid and --time do not apply to %s: it is a server's data directory, and point-in-time restore needs a backup", r.dir)
 		}
 		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
 			return nil, err
@@ -249,7 +249,7 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 			continue
 		}
 		if found, bad := earlier.load(dir); bad == nil {
-			m.fallbackErr = fmt.Errorf("%s cannot be read", s.File)
+			m.fallbackErr = fmt.Errorf("the snapshot %s cannot be read", s.File)
 			return earlier, found, nil
 		}
 	}

@@ -139,7 +139,7 @@ func (b *bucket) checkFree() error {
 	if _, _, err := b.manifest(); err == nil {
 		return errConflict
 	}
-	return fmt.Errorf("%s has no %s, but contains other objects such as %q, so it is not overwritten: use a new prefix", b, manifestFile, other)
+	return fmt.Errorf("refusing to write to %s: it is not a backup (it has no %s) and contains other objects, such as %q; use a new prefix", b, manifestFile, other)
 }
 
 // update adds to the backup in a bucket, or begins one. If another writer is faster, it starts again from that writer's manifest.

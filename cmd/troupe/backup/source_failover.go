@@ -27,7 +27,7 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
 		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
 		if c != cfg && knowsOwnID(c) && (!c.Ensemble() || !listed || has(c.MyID)) {
-			return nil, fmt.Errorf("the additional zoo.cfg with clientPort=%d does not belong to another server of the same ensemble: give each server's zoo.cfg once, all from one ensemble", c.ClientPort)
+			return nil, fmt.Errorf("the zoo.cfg with clientPort=%d is a duplicate, or is not from the same ensemble as the first zoo.cfg: give one zoo.cfg per server, all from one ensemble", c.ClientPort)
 		}
 		s, err := newSource(c, o, tlsserver.LocalClientConfig)
 		if err != nil {
@@ -134,7 +134,7 @@ func (s *source) exposesPassword() bool {
 const checkTimeout = 30 * time.Second
 
 // errStale means that a server may lack the latest writes.
-var errStale = errors.New("the server could not be synced with its leader")
+var errStale = errors.New("the server could not sync with its leader")
 
 // connect verifies that the right server answers, and syncs it with its leader. It returns errStale if the sync fails.
 // Once the right server has answered, later calls return nil.
@@ -181,7 +181,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 		if gone && s.syncErr != nil {
 			continue
 		}
-		err := errors.New("this server is skipped as a backup source, because the password would be sent in clear text: set admin.forceHttps=true")
+		err := errors.New("not backing up from this server, because the admin password would be sent in clear text: set admin.forceHttps=true on the server")
 		if !s.remote || !s.exposesPassword() {
 			err = s.connect(ctx, t.SyncWithLeader)
 		}

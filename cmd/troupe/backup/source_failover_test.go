@@ -88,7 +88,7 @@ func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	unfinished := filepath.Join(t.TempDir(), "unfinished")
 	for _, dir := range []string{to, unfinished} {
 		k := &run{Options: Options{Destination: to}, dir: directory(dir), servers: []*source{fakeSource(t, nil)}, m: new(Manifest)}
-		if err := k.begin(t.Context()); err == nil || !strings.Contains(err.Error(), "has just ended") {
+		if err := k.begin(t.Context()); err == nil || !strings.Contains(err.Error(), "finished while this one was starting") {
 			t.Error(err)
 		}
 		if _, _, err := m.rebuild(directory(to), m.Zxid); err != nil {
@@ -108,7 +108,7 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 	if err != nil || len(all) != 2 {
 		t.Fatalf("got %v, %v, want two sources", all, err)
 	}
-	for i, want := range []string{"is the admin server of a different server", ""} {
+	for i, want := range []string{"belongs to a different server", ""} {
 		all[i].url = fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":%d,"client_port":0,"data_dir":"/data/other","error":null}`, i+1)}).url
 		if err := all[i].check(t.Context()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("server %d: check = %v, want %q", i+1, err, want)

@@ -57,7 +57,7 @@ func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 		return &Store{storage: directory(location)}, nil
 	}
 	if !s3.IsURL(location) {
-		return nil, fmt.Errorf("%s is not supported: want a directory or s3://BUCKET/PREFIX, with the endpoint in AWS_ENDPOINT_URL", urlScheme.FindString(location))
+		return nil, fmt.Errorf("the URL scheme %s is not supported for backups: use a directory or s3://BUCKET/PREFIX, and set a custom S3 endpoint in AWS_ENDPOINT_URL", urlScheme.FindString(location))
 	}
 	b, err := s3.Open(location, o)
 	if err != nil {
@@ -131,7 +131,7 @@ func (p *FileEntry) check(dir storage, in *checksumReader) error {
 	case err != nil:
 		return err
 	case in.bytes != p.Bytes:
-		return damaged(dir, "%s has %d bytes, want %d", p.File, in.bytes, p.Bytes)
+		return damaged(dir, "%s has %d bytes, but the backup's manifest lists %d", p.File, in.bytes, p.Bytes)
 	case hex.EncodeToString(in.hash.Sum(nil)) != p.SHA256:
 		return damaged(dir, "%s does not match its checksum", p.File)
 	}

@@ -129,7 +129,7 @@ func checkFree(dir string) error {
 	ours := slices.ContainsFunc(there, func(e fs.DirEntry) bool { return e.Name() == inProgressFile })
 	for _, e := range there {
 		if !ours && e.Name() != "lost+found" {
-			return fmt.Errorf("%s contains files that are not a backup, so it is not overwritten: use a new directory", dir)
+			return fmt.Errorf("refusing to write to %s: it contains files that are not a backup; use a new directory", dir)
 		}
 	}
 	return nil
@@ -156,7 +156,7 @@ func (t *run) begin(ctx context.Context) (err error) {
 	}
 	defer release()
 	if IsBackupDir(t.Destination) { // another backup has finished since TakeBackup checked
-		err := fmt.Errorf("another backup to %s has just ended: try again", t.Destination)
+		err := fmt.Errorf("another backup to %s finished while this one was starting: try again", t.Destination)
 		if dir != t.Destination {
 			err = errors.Join(err, t.abandon(dir))
 		}
@@ -217,7 +217,7 @@ func (t *run) add(ctx context.Context) error {
 	}
 	if err := t.advance(ctx); err != nil {
 		if m, bad := read(t.dir); bad == nil {
-			return errors.Join(fmt.Errorf("%w; the backup stays as it was, at zxid %v", err, m.Zxid), m.clear(t.dir))
+			return errors.Join(fmt.Errorf("%w; the existing backup is unchanged, and ends at zxid %v", err, m.Zxid), m.clear(t.dir))
 		}
 		return err
 	}

@@ -240,7 +240,7 @@ func (v *verifier) note(file string, err error) error {
 func digestOf(tree *znode.Tree) string { return strconv.FormatUint(tree.DataDigest(), 16) }
 
 func errDigest(dir storage, tree *znode.Tree, file, recorded string) error {
-	return damaged(dir, "%s gives the digest %s at zxid %v, and the server had %s", file, digestOf(tree), tree.AppliedZxid(), recorded)
+	return damaged(dir, "replaying %s gives the digest %s at zxid %v, but the server had %s", file, digestOf(tree), tree.AppliedZxid(), recorded)
 }
 
 // checkDigest compares a tree with the digest that was recorded for its zxid, and reports whether there is one.

@@ -195,7 +195,7 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 		err = sh.script(ctx, in)
 	}
 	if end := sh.disconnect(context.WithoutCancel(ctx)); end != nil && err == nil {
-		err = fmt.Errorf("ending the session: %w", end)
+		err = fmt.Errorf("cannot close the session: %w", end)
 	}
 	if errors.Is(err, errNoServer) {
 		return ErrFailed
@@ -240,7 +240,7 @@ func (s *shell) script(ctx context.Context, in io.Reader) error {
 			s.out.printError("Interrupted")
 			return ErrFailed
 		case !more && input.Err() != nil:
-			return fmt.Errorf("read commands: %w", input.Err())
+			return fmt.Errorf("cannot read commands from standard input: %w", input.Err())
 		case !more && s.hasWatch && len(s.expired) > 0:
 			continue // report the session's expiry first
 		case !more:

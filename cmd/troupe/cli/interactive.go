@@ -41,7 +41,7 @@ func (s *shell) loop(ctx context.Context, t *terminal) error {
 			return s.out.flush()
 		}
 		if err != nil {
-			return fmt.Errorf("read a line: %w", err)
+			return fmt.Errorf("cannot read from the terminal: %w", err)
 		}
 		if err := s.interruptible(ctx, line); err != nil && !errors.Is(err, ErrFailed) {
 			return err

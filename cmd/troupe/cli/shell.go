@@ -91,7 +91,7 @@ func (s *shell) connect(ctx context.Context, server string) error {
 		return err
 	}
 	if err := s.disconnect(ctx); err != nil {
-		s.out.printError("ending the session: " + err.Error())
+		s.out.printError("cannot close the session: " + err.Error())
 	}
 	s.server, s.chroot, s.authenticated, s.hasWatch = server, chroot, false, false
 	s.state.Store(int32(client.Connecting))

@@ -46,7 +46,7 @@ func (t *terminal) readLine(prompt func() string) (string, error) {
 	t.raw = err == nil
 	t.mu.Unlock()
 	if err != nil {
-		return "", fmt.Errorf("prepare terminal: %w", err)
+		return "", fmt.Errorf("cannot set up the terminal: %w", err)
 	}
 	stop := onResize(t.resize)
 	t.begin(prompt)

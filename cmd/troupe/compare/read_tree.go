@@ -65,7 +65,7 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 		}
 		err = errors.Join(err, datadir.ReturnToOwner(cfg))
 	} else if tree, err = takeover.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
-		err = errors.New("the directory has no server data")
+		err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
 	}
 	if err != nil {
 		return err

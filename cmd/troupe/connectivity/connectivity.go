@@ -53,7 +53,7 @@ func checkCRLSources(cfg *config.Config) (all []string) {
 		for _, k := range own.Current().Keys {
 			c, err := x509.ParseCertificate(k.Certificate[0])
 			if err == nil && len(c.CRLDistributionPoints) > 0 && !slices.ContainsFunc(c.CRLDistributionPoints, func(at string) bool { return strings.HasPrefix(at, "http") }) {
-				all = append(all, fmt.Sprintf("%s=true refuses certificates like this server's (%s): CRLs are fetched over HTTP only, and they name %s",
+				all = append(all, fmt.Sprintf("%s=true refuses certificates like this server's (%s): CRLs are fetched over HTTP only, but the certificate's CRL distribution points are %s",
 					key, c.Subject, strings.Join(c.CRLDistributionPoints, ", ")))
 			}
 		}
@@ -108,7 +108,7 @@ func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	named, _, _ = strings.Cut(named, "@")
 	for _, host := range hosts {
 		if net.ParseIP(host) == nil && named != "" && !strings.EqualFold(host, named) {
-			all = append(all, fmt.Sprintf("clients that connect to %s ask for a Kerberos ticket for that host, and this server's principal is %s", host, k.Principal))
+			all = append(all, fmt.Sprintf("clients that connect to %s ask for a Kerberos ticket for that host, but this server's principal is %s", host, k.Principal))
 		}
 	}
 	return all

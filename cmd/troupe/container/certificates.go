@@ -19,7 +19,7 @@ func (s *Setup) certificates(v *variables, whom, prefix string) {
 		file := v.get(name + variable + "_FILE")
 		if file == "" {
 			if variable == "KEYSTORE" {
-				v.refuse("%sENABLE is on, and %s%s_FILE is not set", name, name, variable)
+				v.refuse("TLS is enabled by %sENABLE, but %s%s_FILE is not set: set it to the path of the keystore", name, name, variable)
 			}
 			continue
 		}

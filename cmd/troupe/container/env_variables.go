@@ -38,7 +38,7 @@ func (v *variables) text(name string) string {
 func (v *variables) singleLine(name, value string) string {
 	value = strings.TrimSpace(value)
 	if strings.ContainsAny(value, "\r\n") {
-		v.refuse("%s has more than one line", name)
+		v.refuse("the value of %s has more than one line: remove the line breaks", name)
 		return ""
 	}
 	return value

@@ -20,7 +20,7 @@ var discoverySettings = []setting{
 func (s *Setup) selfManaged(v *variables, hostname string) {
 	for _, name := range []string{"ZOO_SERVERS", "ZOO_MY_ID", "ZOO_SERVER_ID"} {
 		if v.text(name) != "" {
-			v.refuse("%s conflicts with TROUPE_ENSEMBLE_SERVERS, with which servers discover their peers and get their ids automatically", name)
+			v.refuse("%s conflicts with TROUPE_ENSEMBLE_SERVERS, which turns on peer discovery and automatic server ids: unset one of them", name)
 		}
 	}
 	s.set(v, discoverySettings)
@@ -53,7 +53,7 @@ func (s *Setup) servers(v *variables, hostname string) {
 	}
 	for _, name := range []string{"TROUPE_ENSEMBLE_SIZE", "TROUPE_ENSEMBLE_ADDRESS"} {
 		if v.value(name) != "" {
-			v.refuse("%s needs TROUPE_ENSEMBLE_SERVERS, without which this server would not discover its peers", name)
+			v.refuse("%s needs TROUPE_ENSEMBLE_SERVERS, which turns on peer discovery: set both variables, or neither", name)
 		}
 	}
 	list := s.serverLines(v, written)
@@ -82,7 +82,7 @@ func (s *Setup) serverLines(v *variables, written string) []string {
 	for i, one := range all {
 		m := bitnamiServer.FindStringSubmatch(one)
 		if m == nil || numbered != (m[2] != "") {
-			v.refuse("ZOO_SERVERS: %q is not a valid server; want host:2888:3888, with the suffix ::ID on all servers or on none, or server.N=host:2888:3888;2181", one)
+			v.refuse("ZOO_SERVERS: %q is not a valid server entry; write all entries in the same form: host:2888:3888, host:2888:3888::ID or server.N=host:2888:3888;2181", one)
 			continue
 		}
 		number := m[2]

@@ -46,7 +46,7 @@ func (s *Setup) WriteFilesAndDropRoot() error {
 func (s *Setup) write() error {
 	written, err := s.writeZooCfg()
 	if errors.Is(err, syscall.EROFS) {
-		err = fmt.Errorf("%w: mount a writable directory, or one that contains a zoo.cfg", err)
+		err = fmt.Errorf("cannot generate the zoo.cfg: %w: mount a writable directory for the configuration, or mount your own zoo.cfg", err)
 	}
 	for name, content := range s.CredentialFiles {
 		path := filepath.Join(s.ConfDir, name)

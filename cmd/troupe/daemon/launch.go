@@ -39,20 +39,20 @@ func (s LaunchResult) PrintWarning(to io.Writer) {
 func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, error) {
 	program, err := os.Executable()
 	if err != nil {
-		return LaunchResult{}, fmt.Errorf("find the troupe binary: %w", err)
+		return LaunchResult{}, fmt.Errorf("cannot find the path of the troupe binary: %w", err)
 	}
 	out, err := os.OpenFile(StdoutFilePath(logPath), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o640)
 	if err != nil {
-		return LaunchResult{}, fmt.Errorf("output of the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("cannot open the file for the server's stdout and stderr: %w", err)
 	}
 	defer out.Close()
 	printed, err := out.Seek(0, io.SeekEnd)
 	if err != nil {
-		return LaunchResult{}, fmt.Errorf("output of the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("cannot seek in the file for the server's stdout and stderr: %w", err)
 	}
 	r, w, err := os.Pipe()
 	if err != nil {
-		return LaunchResult{}, fmt.Errorf("pipe to the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("cannot create a pipe to the server process: %w", err)
 	}
 	defer r.Close()
 	const descriptor = 3 // the child's file descriptor number for cmd.ExtraFiles[0]
@@ -128,7 +128,7 @@ func await(told <-chan notice, wait time.Duration, warning *string) (holds, read
 				return holds, false, nil
 			}
 		case <-stuck:
-			return holds, false, errors.New("timed out waiting for the server to open its data directory; the server process is still trying")
+			return holds, false, errors.New("timed out waiting for the server to open its data directory; the server process is still running, so check its log")
 		}
 	}
 }

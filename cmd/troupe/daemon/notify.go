@@ -35,7 +35,7 @@ func NewNotifier(descriptor int) (*Notifier, error) {
 	}
 	var is unix.Stat_t
 	if err := unix.Fstat(descriptor, &is); err != nil || is.Mode&unix.S_IFMT != unix.S_IFIFO {
-		return nil, fmt.Errorf("file descriptor %d is not a pipe to 'troupe start'", descriptor)
+		return nil, fmt.Errorf("cannot report readiness to 'troupe start': file descriptor %d is not a pipe", descriptor)
 	}
 	unix.CloseOnExec(descriptor)
 	return &Notifier{starter: os.NewFile(uintptr(descriptor), "starter")}, nil

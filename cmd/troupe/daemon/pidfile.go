@@ -60,7 +60,7 @@ func LockDataDir(dataDir string) (*PidFile, error) {
 		}
 		if current(f, path) {
 			if err := write(f); err != nil {
-				return nil, errors.Join(fmt.Errorf("pid file %s: %w", path, err), f.Close())
+				return nil, errors.Join(fmt.Errorf("cannot write the pid file %s: %w", path, err), f.Close())
 			}
 			return &PidFile{f}, nil
 		}
@@ -122,7 +122,7 @@ func LockHolder(dataDir string) (pid int, running bool, err error) {
 	defer f.Close()
 	lk := unix.Flock_t{Type: unix.F_WRLCK}
 	if err := unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lk); err != nil {
-		return 0, false, fmt.Errorf("lock of %s: %w", f.Name(), err)
+		return 0, false, fmt.Errorf("cannot check the lock on the pid file %s: %w", f.Name(), err)
 	}
 	return max(int(lk.Pid), 0), lk.Type != unix.F_UNLCK, nil
 }

@@ -26,7 +26,7 @@ func dial(ctx context.Context, cfg *config.Config) (net.Conn, error) {
 	d := tls.Dialer{Config: settings}
 	conn, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s with the server's own certificate: %w", addr, err)
+		return nil, fmt.Errorf("cannot connect to %s over TLS, using the server's own certificate as the client certificate: %w", addr, err)
 	}
 	return conn, nil
 }
@@ -38,7 +38,7 @@ func ClientTLS(cfg *config.Config) (*tls.Config, error) {
 	}
 	own, err := cfg.Secure.KeyStore.Keys()
 	if err != nil {
-		return nil, fmt.Errorf("the server's certificate: %s: %w", cfg.Secure.KeyStore.Path, err)
+		return nil, fmt.Errorf("cannot load the server's certificate from %s: %w", cfg.Secure.KeyStore.Path, err)
 	}
 	return pinnedTLS(own), nil
 }

@@ -319,12 +319,12 @@ func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "new")
 	for want, plan := range map[string]Plan{
-		"want at least one server":                                 {Dir: dir, Voters: 0, BasePort: 2181},
-		"want at least one server and":                             {Dir: dir, Voters: 3, Observers: -1, BasePort: 2181},
-		"101 servers are too many":                                 {Dir: dir, Voters: 100, Observers: 1, BasePort: 2181},
-		"want one from 1 to 65135":                                 {Dir: dir, Voters: 1, BasePort: 65236},
-		fmt.Sprintf("are taken: %d; with", first):                  {Dir: dir, Voters: 1, BasePort: first},
-		fmt.Sprintf("are taken: %d; with --base", second+portStep): {Dir: dir, Voters: 1, BasePort: second},
+		"--servers must be at least 1":                                        {Dir: dir, Voters: 0, BasePort: 2181},
+		"--observers at least 0; got 3 and -1":                                {Dir: dir, Voters: 3, Observers: -1, BasePort: 2181},
+		"101 servers are too many":                                            {Dir: dir, Voters: 100, Observers: 1, BasePort: 2181},
+		"want one from 1 to 65135":                                            {Dir: dir, Voters: 1, BasePort: 65236},
+		fmt.Sprintf("taken on %s: %d; choose", host, first):                   {Dir: dir, Voters: 1, BasePort: first},
+		fmt.Sprintf("taken on %s: %d; choose another", host, second+portStep): {Dir: dir, Voters: 1, BasePort: second},
 	} {
 		if err := Run(t.Context(), Options{Plan: plan, Stdout: io.Discard, Stderr: io.Discard}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", plan, err, want)

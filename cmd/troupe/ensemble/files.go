@@ -25,7 +25,7 @@ const secretName = "quorum.secret"
 func prepare(all []member) error {
 	dir := filepath.Dir(all[0].dir)
 	if err := durable.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("directory of the ensemble: %w", err)
+		return fmt.Errorf("cannot create the directory for the local ensemble: %w", err)
 	}
 	secret := filepath.Join(dir, secretName)
 	random := make([]byte, 32)
@@ -35,7 +35,7 @@ func prepare(all []member) error {
 	}
 	for _, m := range all {
 		if err := durable.MkdirAll(m.dataDir(), 0o755); err != nil {
-			return fmt.Errorf("directory of %s: %w", m.name(), err)
+			return fmt.Errorf("cannot create the data directory of %s: %w", m.name(), err)
 		}
 		err := errors.Join(writeNew(m.config(), m.zooCfg(all, secret), 0o644),
 			writeNew(m.myIDFile(), fmt.Sprintln(m.id), 0o644))
@@ -56,11 +56,11 @@ func writeNew(path, content string, mode fs.FileMode) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("write a file of the ensemble: %w", err)
+		return fmt.Errorf("cannot create a configuration file for the local ensemble: %w", err)
 	}
 	_, err = f.WriteString(content)
 	if err = errors.Join(err, f.Sync(), f.Close(), durable.SyncDir(filepath.Dir(path))); err != nil {
-		return fmt.Errorf("write a file of the ensemble: %w", err)
+		return fmt.Errorf("cannot write a configuration file for the local ensemble: %w", err)
 	}
 	return nil
 }
@@ -75,8 +75,8 @@ func (m member) checkExisting(all []member) error {
 		return int(s.ID) == other.id && s.Host == host && s.QuorumPort == other.quorum && (s.Role == serverlist.Observer) == other.observer
 	})
 	if !listed || cfg.ClientPort != m.client || cfg.MyID != wire.ServerID(m.id) || cfg.DataDir != m.dataDir() {
-		return fmt.Errorf("%s belongs to a different ensemble: it was created with other ports, servers or observers. "+
-			"Use the same flags again, or another directory", m.config())
+		return fmt.Errorf("%s belongs to a different ensemble: it was created with a different --base-port, --servers or --observers. "+
+			"Use the original flags, or another --dir", m.config())
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (p Plan) check() error {
 	n := p.Voters + p.Observers
 	switch {
 	case p.Voters < 1 || p.Observers < 0:
-		return fmt.Errorf("want at least one server and zero or more observers, got %d and %d", p.Voters, p.Observers)
+		return fmt.Errorf("--servers must be at least 1 and --observers at least 0; got %d and %d", p.Voters, p.Observers)
 	case n > portStep:
 		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
 	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:
@@ -50,7 +50,7 @@ func (p Plan) check() error {
 func (p Plan) members() ([]member, error) {
 	dir, err := filepath.Abs(p.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("directory of the ensemble: %w", err)
+		return nil, fmt.Errorf("cannot resolve the path given with --dir: %w", err)
 	}
 	var list []member
 	for i := range p.Voters + p.Observers {
@@ -117,6 +117,6 @@ func portsFree(all []member) error {
 		return nil
 	}
 	n := len(all) - 1
-	return errors.New("these ports of " + host + " are taken: " + strings.Join(taken, ", ") + "; " +
-		fmt.Sprintf("with --base-port P the servers listen on P to P+%d and P+%d to P+%d", n, portStep, portStep+n))
+	return errors.New("cannot start the local ensemble, because these ports are taken on " + host + ": " + strings.Join(taken, ", ") + "; " +
+		fmt.Sprintf("choose another --base-port: with base port P, the servers listen on P to P+%d and P+%d to P+%d", n, portStep, portStep+n))
 }

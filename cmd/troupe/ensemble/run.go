@@ -88,7 +88,7 @@ func Run(ctx context.Context, o Options) error {
 func (e *ensemble) start(m member) (*child, error) {
 	log, err := os.OpenFile(m.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
-		return nil, fmt.Errorf("log of %s: %w", m.name(), err)
+		return nil, fmt.Errorf("cannot open the log file of %s: %w", m.name(), err)
 	}
 	cmd := e.o.Command(m.config())
 	cmd.Dir = m.dir
@@ -237,7 +237,7 @@ func stopChildren(children []*child) error {
 				return
 			}
 			if err := c.process.Signal(syscall.SIGTERM); err != nil {
-				errs[i] = fmt.Errorf("end %s: %w", c.name(), err)
+				errs[i] = fmt.Errorf("cannot stop %s: %w", c.name(), err)
 			}
 			select {
 			case <-c.process.Exited():

@@ -94,10 +94,10 @@ func load(state *snapshot.Snapshot) (*znode.Tree, error) {
 	err := state.Load(func(path string, value []byte) error {
 		z, err := schema.UnpackZnode(value)
 		if err == nil && !l.AddNode(path, z) {
-			err = errors.New("the znode's parent is missing")
+			err = errors.New("the znode's parent is missing from the checkpoint")
 		}
 		if err != nil {
-			return fmt.Errorf("%w: checkpoint, %q: %w", persistence.ErrDamaged, path, err)
+			return fmt.Errorf("%w: cannot load the znode %q from the checkpoint: %w", persistence.ErrDamaged, path, err)
 		}
 		return nil
 	}, func(id int64, value []byte) (err error) {

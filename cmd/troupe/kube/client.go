@@ -44,7 +44,7 @@ func InCluster(account string) (*Client, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("%s has no certificate", filepath.Join(account, "ca.crt"))
+		return nil, fmt.Errorf("the service account's CA file %s has no certificate", filepath.Join(account, "ca.crt"))
 	}
 	return &Client{
 		http:      &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},

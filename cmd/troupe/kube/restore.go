@@ -97,7 +97,7 @@ func (s RestoreStagingDir) Unpack(archive io.Reader) (hash []byte, err error) {
 		case h.Typeflag == tar.TypeDir:
 			continue
 		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
-			return nil, fmt.Errorf("the archive has %q, which is not a file of a backup", h.Name)
+			return nil, fmt.Errorf("invalid backup archive: the entry %q is not a regular file, or its path leads outside the archive", h.Name)
 		}
 		fmt.Fprintf(sum, "%q %d\n", h.Name, h.Size)
 		if err := extract(filepath.Join(s.BackupDir(), h.Name), io.TeeReader(r, sum)); err != nil {
@@ -122,7 +122,7 @@ func extract(path string, content io.Reader) error {
 func ExportBackup(dir string, out io.Writer) error {
 	lock, err := os.Open(dir)
 	if err != nil {
-		return fmt.Errorf("this pod has no backup: %w", err)
+		return fmt.Errorf("this pod has no backup to export: %w", err)
 	}
 	defer lock.Close()
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_SH); err != nil {

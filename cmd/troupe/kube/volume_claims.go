@@ -49,7 +49,7 @@ func compareClaims(live, want []claim) (differ bool, err error) {
 		after, has := findClaim(want, name)
 		switch {
 		case had != has && name != optionalClaim:
-			return false, fmt.Errorf("the volume %s cannot be added to or removed from an installed Helm release: restore a backup into a new release", name)
+			return false, fmt.Errorf("the volume %s cannot be added or removed by a Helm upgrade: install a new release with the volumes that you need, and restore a backup into it", name)
 		case had && has && before.Spec.StorageClassName != after.Spec.StorageClassName:
 			return false, fmt.Errorf("the storage class of the volume %s cannot be changed: restore a backup into a new Helm release", name)
 		}
@@ -102,7 +102,7 @@ func (c *Client) expandClaims(ctx context.Context, set *StatefulSet, templates [
 				err = c.call(ctx, http.MethodPatch, resource, object{"spec": object{"resources": object{"requests": object{"storage": size}}}}, nil)
 			}
 			if err != nil {
-				return fmt.Errorf("expanding %s to %s: %w", resource, size, err)
+				return fmt.Errorf("cannot expand the volume %s to %s: %w", resource, size, err)
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		return err == nil && !current.Metadata.terminating(), nil
 	})
 	if err != nil {
-		return fmt.Errorf("the StatefulSet was deleted to change its volumes and could not be recreated, so the pods run without a StatefulSet; repeat the Helm command to create it: %w", err)
+		return fmt.Errorf("cannot recreate the StatefulSet after deleting it to change its volumes. The pods are still running; run the Helm command again to recreate the StatefulSet: %w", err)
 	}
 	// Restore the earlier field managers, or Helm's next apply would conflict.
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)
@@ -198,7 +198,7 @@ func (c *Client) attachClaims(ctx context.Context, name string, log io.Writer) e
 			return p != nil && p.Metadata.UID != old.Metadata.UID && p.ready(), err
 		})
 		if err != nil {
-			return fmt.Errorf("waiting for %s: %w", name, err)
+			return fmt.Errorf("failed while waiting for pod %s to restart with its new volume: %w", name, err)
 		}
 	}
 	return nil

@@ -123,6 +123,6 @@ func (e *Ensemble) derive(ctx context.Context, states []ServerState) health.Repo
 	}
 	r := health.Assess(v)
 	r.Standalone = len(states) == 1 && states[0].Mode == "standalone"
-	r.Warnings = append(r.Warnings, "no server answers hlth, so this report is derived from srvr, and shows neither replication lag nor whether the cluster version is held")
+	r.Warnings = append(r.Warnings, "no server answers the four-letter word hlth, so this report is derived from srvr, and shows neither replication lag nor whether the cluster version is held")
 	return r
 }

@@ -91,7 +91,7 @@ func authenticate(ctx context.Context, c *client.Conn, auth []string) error {
 	for _, a := range auth {
 		scheme, credentials, ok := strings.Cut(a, ":")
 		if !ok {
-			return errors.New("auth: want scheme:credentials, as in digest:super:secret")
+			return errors.New("invalid --auth: want scheme:credentials, as in digest:super:secret")
 		}
 		if err := c.AddAuth(ctx, scheme, []byte(credentials)); err != nil {
 			return fmt.Errorf("auth: %w", err)
@@ -107,14 +107,14 @@ func (e *Ensemble) Close(ctx context.Context) error { return e.conn.Close(ctx) }
 func (e *Ensemble) read(ctx context.Context) error {
 	data, _, err := e.conn.Get(ctx, "/zookeeper/config", false)
 	if err != nil {
-		return fmt.Errorf("the membership: %w", err)
+		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w", err)
 	}
 	list, version, _ := strings.Cut(string(data), "version=")
 	if e.list, err = serverlist.Parse(list); err == nil && version != "" {
 		e.version, err = strconv.ParseInt(strings.TrimSpace(version), 16, 64)
 	}
 	if err != nil {
-		return fmt.Errorf("the membership: %w", err)
+		return fmt.Errorf("cannot parse the membership in /zookeeper/config: %w", err)
 	}
 	if len(e.list.Servers) == 0 {
 		return errors.New("this server is standalone: to add others, start it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
@@ -146,7 +146,7 @@ func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []Serve
 const askTimeout = 3 * time.Second
 
 // ErrNoClientPort means that a server cannot be queried, because its client port is not known.
-var ErrNoClientPort = errors.New("cannot query this member, because its server line has no client port: add its client address to --server")
+var ErrNoClientPort = errors.New("cannot query this member, because its server.N line has no client port: add its client address (HOST:PORT) to --server")
 
 func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState {
 	st := ServerState{Server: s}
@@ -233,11 +233,11 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, wit
 	}
 	switch {
 	case voters == 0:
-		return errors.New("the ensemble would have no voter left")
+		return errors.New("after this change the ensemble would have no voter left")
 	case l.QuorumConfig().Quorum().IsQuorum(serving):
 		return nil
 	case l.Groups.IsHierarchical():
-		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these servers first: %s",
+		return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a quorum under the configured groups and weights. Start or replace these servers first: %s",
 			voters, len(serving), strings.Join(missing, ", "))
 	}
 	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. Start or replace these servers first: %s", voters, len(serving), strings.Join(missing, ", "))

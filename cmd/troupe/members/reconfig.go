@@ -24,7 +24,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
 	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
-		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
+		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
 		return s, err
@@ -42,7 +42,7 @@ func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
 	for _, id := range ids {
 		before := len(rest)
 		if rest = slices.DeleteFunc(rest, func(s serverlist.Server) bool { return s.ID == id }); len(rest) == before {
-			return fmt.Errorf("server %d is not a member", id)
+			return fmt.Errorf("server %d is not a member of the ensemble", id)
 		}
 		leaving += fmt.Sprintf("%d,", id)
 	}
@@ -59,7 +59,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) error {
 	s, err := parse(line)
 	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return fmt.Sprint(o.ID) == line || err == nil && o.ID == s.ID })
 	if i < 0 {
-		return errors.Join(fmt.Errorf("no member matches %q", line), err)
+		return errors.Join(fmt.Errorf("no member matches %q: see 'troupe ensemble members' for the server ids", line), err)
 	}
 	old := e.list.Servers[i]
 	if err != nil { // the argument is only a server id, so keep the old address
@@ -72,7 +72,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) error {
 	if !s.Equal(old) {
 		moves := !slices.Equal(clientAddresses(s), clientAddresses(there))
 		if st := e.askOne(ctx, there); st.Err == nil && (moves || st.serves()) {
-			return fmt.Errorf("server %d still runs at %s: stop it first", s.ID, strings.Join(clientAddresses(there), " and "))
+			return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it", s.ID, strings.Join(clientAddresses(there), " and "))
 		}
 		if err := e.checkReplacement(ctx, s); err != nil {
 			return err
@@ -92,7 +92,7 @@ func parse(line string) (serverlist.Server, error) {
 		return serverlist.Server{}, err
 	}
 	if servers[0].ClientPort == 0 {
-		return servers[0], errors.New("the client port is missing: N=host:quorumPort:electionPort[:observer];clientPort")
+		return servers[0], errors.New("the client port is missing from the server line: want N=host:quorumPort:electionPort[:observer];clientPort")
 	}
 	return servers[0], nil
 }
@@ -121,9 +121,9 @@ func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough f
 		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
 			if state.Err != nil {
-				return state, fmt.Errorf("server %d cannot be reached: %w; start it with a zoo.cfg that has a server.N line for itself and for every current member", s.ID, state.Err)
+				return state, fmt.Errorf("the new server %d cannot be reached: %w; start it first, with a zoo.cfg that lists the current members and the new server", s.ID, state.Err)
 			}
-			return state, fmt.Errorf("server %d runs at %s, but does not follow the ensemble yet: run 'troupe status' there to see why", s.ID, strings.Join(clientAddresses(s), " and "))
+			return state, fmt.Errorf("server %d is running at %s, but has not synced with the ensemble's leader yet: run 'troupe status' on that server for the reason", s.ID, strings.Join(clientAddresses(s), " and "))
 		}
 	}
 }
@@ -144,7 +144,7 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 		return err
 	}
 	if id := e.serverIDAt(ctx, o.Servers); id != s.ID && id != wire.Nobody {
-		err = fmt.Errorf("server %d answers at %s, not server %d: give the client port of server %[3]d", id, strings.Join(o.Servers, " and "), s.ID)
+		err = fmt.Errorf("the client address %s belongs to server %d, not to server %d: correct the host or client port in the server line", strings.Join(o.Servers, " and "), id, s.ID)
 		return errors.Join(err, there.Close(ctx))
 	}
 	err = authenticate(ctx, there, e.auth)

@@ -51,15 +51,15 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 	defer o.Progress.Stop()
 	source, err := read(ctx, keeper, "Reading Keeper", o.Progress)
 	if err != nil {
-		return r, fmt.Errorf("read Keeper: %w", err)
+		return r, fmt.Errorf("cannot read the znodes from ClickHouse Keeper: %w", err)
 	}
 	r.Znodes, r.Ephemeral = len(source.nodes), len(source.ephemeral)
 	for _, n := range source.nodes {
 		r.Bytes += int64(len(n.Data))
 	}
 	if r.Ephemeral > 0 && !o.SkipEphemeral {
-		return r, remote.Errorf(remote.PreconditionFailed, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop every ClickHouse server, and wait until its session "+
-			"has expired; --skip-ephemeral goes on without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
+		return r, remote.Errorf(remote.PreconditionFailed, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop all ClickHouse servers and wait for their sessions "+
+			"to expire, or pass --skip-ephemeral to migrate without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
 	}
 	if err := source.setCounters(o.SequenceOverrides); err != nil {
 		return r, err
@@ -70,7 +70,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 	}
 	done, err := plan.Apply(ctx)
 	if r.Created = done.Created; err != nil {
-		return r, fmt.Errorf("%w; run the command again to continue", err)
+		return r, fmt.Errorf("%w; run the command again to continue the migration", err)
 	}
 	if err := source.verifyCopy(ctx, troupe, o.Progress); err != nil {
 		return r, fmt.Errorf("verification failed: %w; %s", err, startOver)
@@ -86,7 +86,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 	return r, nil
 }
 
-const startOver = "do not use this copy: start Troupe with empty directories, and migrate again"
+const startOver = "do not use this copy: start Troupe with empty data directories, and migrate again"
 
 // read reads a Keeper's whole tree.
 func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progress.Meter) (*tree, error) {
@@ -125,14 +125,14 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
 		if !exists {
-			return remote.Errorf(remote.PreconditionFailed, "--counter: Keeper has no znode %s", subtree.QuotePath(path))
+			return remote.Errorf(remote.PreconditionFailed, "--counter names the znode %s, which does not exist in ClickHouse Keeper", subtree.QuotePath(path))
 		}
 		t.nodes[i].NextSequence = counter
 	}
 	for _, n := range t.nodes {
 		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
-			return remote.Errorf(remote.PreconditionFailed, "the cversion of %s is %d, which is too near an overflow, or past one, to serve as its sequence counter. "+
-				"Create and delete a sequential child there, and pass a number above that child's by --counter PATH=NUMBER", subtree.QuotePath(n.Path), n.NextSequence)
+			return remote.Errorf(remote.PreconditionFailed, "cannot derive the sequence counter of %s: its cversion, %d, has overflowed or is about to. "+
+				"Create and delete a sequential child in Keeper to see the current number, then pass a higher one with --counter PATH=NUMBER", subtree.QuotePath(n.Path), n.NextSequence)
 		}
 	}
 	return nil
@@ -142,10 +142,10 @@ func (t *tree) setCounters(given map[string]int32) error {
 // remaining writes.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
-		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.QuotePath(path))
+		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: Troupe already has a znode %s that was not copied from Keeper. Start Troupe with empty data directories", subtree.QuotePath(path))
 	}
 	if !troupe.DetectsContainerAndTTLNodes() { // only Troupe supports getKind, so this also catches swapped arguments
-		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or hides Keeper's features (keeper.features)")
+		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or its keeper.features setting disables the ClickHouse Keeper extensions: check --to and that setting")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {
 		if i, known := t.index[n.Path]; !known || n.Path != "/" && (n.Version != t.nodes[i].Version || !bytes.Equal(n.Data, t.nodes[i].Data)) {
@@ -161,7 +161,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 		return nil, err
 	}
 	if !plan.PreservesVersions {
-		return nil, remote.Errorf(remote.PreconditionFailed, "the target cannot raise sequence counters: that needs cluster version %d. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
+		return nil, remote.Errorf(remote.PreconditionFailed, "the target ensemble needs cluster version %d to preserve the counters of sequential znodes: finish its upgrade first. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
 	}
 	return plan, nil
 }

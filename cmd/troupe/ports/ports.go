@@ -33,9 +33,9 @@ func ExplainInUse(err error, cfg *config.Config, path string) error {
 	case addr.Port != cfg.ClientPort:
 		return fmt.Errorf("%w: port %d is taken%s", err, addr.Port, by)
 	case path == "":
-		return fmt.Errorf("%w: port %d is taken%s; for another one: --port %d", err, addr.Port, by, nextFreePort(addr))
+		return fmt.Errorf("%w: port %d is taken%s; use a free port, such as --port %d", err, addr.Port, by, nextFreePort(addr))
 	}
-	return fmt.Errorf("%w: port %d is taken%s; for another one: clientPort=%d in %s", err, addr.Port, by, nextFreePort(addr), path)
+	return fmt.Errorf("%w: port %d is taken%s; use a free port, such as clientPort=%d in %s", err, addr.Port, by, nextFreePort(addr), path)
 }
 
 // nextFreePort returns the next port on which nothing listens, or the highest port.

@@ -31,7 +31,7 @@ type AdminClient struct {
 func (id *Identity) LocalAdminClient(ctx context.Context, cfg *config.Config) (*AdminClient, error) {
 	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
 	if err != nil {
-		return nil, Errorf(NotRunning, "no server answers on the local socket of %s: %w", cfg.DataDir, err)
+		return nil, Errorf(NotRunning, "no server answers on the admin socket in the data directory %s: %w", cfg.DataDir, err)
 	}
 	return &AdminClient{id: id, root: "http://localhost", commands: cfg.Admin.CommandURL, verified: true, client: http.Client{Transport: transport}}, nil
 }
@@ -47,7 +47,7 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return nil, Errorf(Usage, "want the admin server as HOST:PORT, http://HOST:PORT or https://HOST:PORT")
+		return nil, Errorf(Usage, "invalid admin server address: want HOST:PORT, http://HOST:PORT or https://HOST:PORT")
 	}
 	transport := &http.Transport{}
 	if id.TLS != nil {
@@ -88,14 +88,14 @@ func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, e
 	case err != nil:
 		return nil, err
 	case len(body) > maxAnswer:
-		return nil, fmt.Errorf("%s: the answer is larger than %d MiB", path, maxAnswer>>20)
+		return nil, fmt.Errorf("the admin server's response to %s is larger than %d MiB", path, maxAnswer>>20)
 	case r.StatusCode == http.StatusOK:
 		return body, nil
 	}
 	why := cmp.Or(errorIn(body), r.Status)
 	switch r.StatusCode {
 	case http.StatusUnauthorized, http.StatusTooManyRequests:
-		return nil, Errorf(AuthFailed, "%s; check --auth", why)
+		return nil, Errorf(AuthFailed, "%s; check the credentials given with --auth", why)
 	case http.StatusForbidden:
 		return nil, Errorf(NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
 	case http.StatusConflict:
@@ -117,7 +117,7 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 	}
 	switch why := errorIn(body); { // as in ZooKeeper, these errors have status 200
 	case strings.HasPrefix(why, "Unknown command"):
-		return Errorf(PreconditionFailed, "%s: the server runs an earlier release", why)
+		return Errorf(PreconditionFailed, "%s: the server runs an earlier release, which lacks this command; upgrade the server", why)
 	case strings.Contains(why, "not currently serving"):
 		return Errorf(Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
 	case why != "":

@@ -84,7 +84,7 @@ func readCredentials(path string) ([]string, error) {
 }
 
 // errNoScheme reports a credential without a scheme. It does not quote the input, which may be a bare password.
-var errNoScheme = errors.New("want a scheme and a user before the password, as in digest:super:PASSWORD")
+var errNoScheme = errors.New("invalid credential: want a scheme and a user before the password, as in digest:super:PASSWORD")
 
 // parseCredentials returns the lines of a text that are not blank. Blanks at the end of a line belong to its password.
 func parseCredentials(text string) (all []string, err error) {

@@ -113,14 +113,14 @@ func withSystemCAs(base *tls.Config, host string) *tls.Config {
 	c.ServerName, c.InsecureSkipVerify = host, true
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		if len(cs.PeerCertificates) == 0 {
-			return errors.New("the server has no certificate")
+			return errors.New("the server presented no TLS certificate")
 		}
 		o := x509.VerifyOptions{DNSName: host, Intermediates: x509.NewCertPool()}
 		for _, cert := range cs.PeerCertificates[1:] {
 			o.Intermediates.AddCert(cert)
 		}
 		if _, err := cs.PeerCertificates[0].Verify(o); err != nil {
-			return fmt.Errorf("%w; name the server's CA with --tls-ca", err)
+			return fmt.Errorf("%w; pass the CA that signed the server's certificate with --tls-ca", err)
 		}
 		return nil
 	}

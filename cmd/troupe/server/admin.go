@@ -45,12 +45,12 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	}
 	a := httpapi.New(o)
 	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
-		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: commands on this machine must use the admin port, and 'troupe backup' sends a password only over HTTPS")
+		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket, so troupe commands on this machine must use the admin port; 'troupe backup' then needs HTTPS to authenticate with a password")
 	}
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {
 			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running, because it cannot listen on its port: set another port with admin.serverPort, or set admin.enableServer=false")
-			warn(fmt.Errorf("the admin server is not running, so do not send passwords to its port, where another process may be listening: %w; set another port with admin.serverPort, or set admin.enableServer=false", err))
+			warn(fmt.Errorf("the admin server is not running: %w. Another process may be listening on its port, so do not send passwords there. Set another port with admin.serverPort, or set admin.enableServer=false", err))
 		} else {
 			scheme := "http://"
 			if h := f.Config.Admin.HTTPS; h != nil && h.Only {
@@ -83,7 +83,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 func openKeeperHTTPS(a *httpapi.Server, log zerolog.Logger) {
 	addr, err := a.ListenHTTPS()
 	if err != nil {
-		log.Warn().Str("code", "https_port_unavailable").Err(err).Msg("cannot listen on keeper_server.http_control.secure_port")
+		log.Warn().Str("code", "https_port_unavailable").Err(err).Msg("the admin server cannot listen on its HTTPS port: check keeper_server.http_control.secure_port")
 		return
 	}
 	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server is listening for HTTPS")

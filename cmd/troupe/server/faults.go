@@ -141,7 +141,7 @@ func (f *faults) execute(words []string, then *func()) error {
 		}
 		return inject.DropMessages(at(1), int(n))
 	}
-	return fmt.Errorf("command %q: want disk, clock, panic, delay or drop", at(0))
+	return fmt.Errorf("unknown fault injection command %q: want disk, clock, panic, delay or drop", at(0))
 }
 
 // milliseconds parses a number of milliseconds. It returns 0 if there is an error.
@@ -171,5 +171,5 @@ func (f *faults) injectDiskFault(how, much string) error {
 		f.device.FailAlways(faultfs.Sync, nil)
 		return nil
 	}
-	return fmt.Errorf("disk %q: want slow, full, error, lose or ok", how)
+	return fmt.Errorf("unknown disk fault %q: want slow, full, error, lose or ok", how)
 }

@@ -45,7 +45,7 @@ func (j *Log) reopen() {
 		j.Error().Str("code", "log_reopen_failed").Err(err).Msg("SIGHUP: cannot reopen the log file; the server still writes to the old one")
 		return
 	}
-	j.Info().Str("code", "log_reopened").Msg("SIGHUP: the log file is reopened")
+	j.Info().Str("code", "log_reopened").Msg("SIGHUP: reopened the log file")
 }
 
 // maxStackBytes limits the size of a goroutine dump.

@@ -131,10 +131,10 @@ func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 			return nil
 		case lost(err):
 			if attempts++; attempts == maxAttempts {
-				return fmt.Errorf("write %s: %w; does the znode exceed the server's jute.maxbuffer?", QuotePath(batch[0].Path), err)
+				return fmt.Errorf("cannot write %s: %w; check whether the znode exceeds the server's jute.maxbuffer", QuotePath(batch[0].Path), err)
 			}
 			if err := a.conn.reconnect(ctx); err != nil {
-				return fmt.Errorf("the connection was lost: %w", err)
+				return fmt.Errorf("the connection was lost, and reconnecting to the server failed: %w", err)
 			}
 			failed, replyLost = nil, true
 		case failed == nil || !isConflict(err):

@@ -191,7 +191,7 @@ func (c *Conn) read(ctx context.Context, requests []wire.Request) ([]reply, erro
 			return replies, err
 		}
 		if err := c.reconnect(ctx); err != nil {
-			return nil, fmt.Errorf("the connection was lost: %w", err)
+			return nil, fmt.Errorf("the connection was lost, and reconnecting to the server failed: %w", err)
 		}
 	}
 }

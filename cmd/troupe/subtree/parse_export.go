@@ -109,7 +109,7 @@ func (r *reader) chunk(text string) error {
 		}
 		top := doc.Content[0]
 		if top.Kind != yaml.MappingNode && !isNull(top) {
-			return r.errorf(top, "want a path followed by a colon, as in /app:")
+			return r.errorf(top, "expected a znode path followed by a colon, as in '/app:'")
 		}
 		for pair := range slices.Chunk(top.Content, 2) {
 			if err := r.znode(pair[0], resolve(pair[1])); err != nil {
@@ -144,13 +144,13 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	n := Node{Path: key.Value, Line: r.offset + key.Line}
 	switch first := r.lines[n.Path]; {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
-		return r.errorf(key, "%q is not a valid path: want an absolute one without a slash at the end, and its fields indented below it", n.Path)
+		return r.errorf(key, "%q is not a valid path: a znode path starts with / and has no trailing slash; if this is a field, indent it below its znode", n.Path)
 	case IsSystemPath(n.Path):
 		return r.errorf(key, "%s is reserved for the server and cannot be imported", QuotePath(n.Path))
 	case first != 0:
 		return r.errorf(key, "%s is already defined in line %d", QuotePath(n.Path), first)
 	case fields.Kind != yaml.MappingNode && !isNull(fields):
-		return r.errorf(key, "want the fields of %s on indented lines, such as acl: and data:", QuotePath(n.Path))
+		return r.errorf(key, "the fields of the znode %s, such as acl and data, must be on indented lines below its path", QuotePath(n.Path))
 	}
 	seen := make(map[string]bool)
 	for pair := range slices.Chunk(fields.Content, 2) {
@@ -165,11 +165,11 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	}
 	switch {
 	case len(n.ACL) == 0:
-		return r.errorf(key, "%s has no acl; world:anyone:cdrwa gives everybody all permissions", QuotePath(n.Path))
+		return r.errorf(key, "%s has no acl field: add one, such as 'acl: world:anyone:cdrwa', which gives everybody all permissions", QuotePath(n.Path))
 	case seen["data"] && seen["base64"]:
-		return r.errorf(key, "%s has both data and base64", QuotePath(n.Path))
+		return r.errorf(key, "%s has both data and base64 fields: keep only one", QuotePath(n.Path))
 	case seen["ttl"] != (n.Kind == wire.TTL):
-		return r.errorf(key, "%s needs both kind: ttl and a ttl, or neither", QuotePath(n.Path))
+		return r.errorf(key, "%s needs both 'kind: ttl' and a ttl field to be a TTL znode: add the missing field, or remove the other", QuotePath(n.Path))
 	}
 	r.lines[n.Path], r.nodes = n.Line, append(r.nodes, n)
 	return nil
@@ -192,14 +192,14 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	case counter == nil && !slices.Contains([]string{"data", "base64", "kind", "ttl"}, name):
 		return r.errorf(key, "unknown field %q: want data, base64, acl, kind, ttl, sequence, version or aversion", name)
 	case value.Kind != yaml.ScalarNode:
-		return r.errorf(value, "want text for %s: put JSON and other text that begins with { or [ in single quotes", name)
+		return r.errorf(value, "the field %s must be a string: put JSON and other text that begins with { or [ in single quotes", name)
 	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
-		return r.errorf(value, "the tag %s is not supported: put text in quotes, and binary data in the field base64", value.Tag)
+		return r.errorf(value, "the YAML tag %s is not supported: put text in quotes, and binary data in the field base64", value.Tag)
 	}
 	switch name {
 	case "data":
 		if value.Style == 0 && (strings.HasPrefix(text, "“") || strings.HasPrefix(text, "‘")) {
-			return r.errorf(value, "typographic quotes do not quote: use straight ones, or put the whole text in straight quotes")
+			return r.errorf(value, "the value starts with a typographic (curly) quote, which YAML treats as data: use straight quotes instead or, to keep the curly ones, around them")
 		}
 		if !isNull(value) {
 			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
@@ -216,7 +216,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 				return nil
 			}
 		}
-		return r.errorf(value, "unknown kind %q: want persistent, container, ttl or ephemeral", text)
+		return r.errorf(value, "unknown znode kind %q: want persistent, container, ttl or ephemeral", text)
 	case "ttl":
 		const maxTTL = 1<<40 - 1 // milliseconds, ZooKeeper's limit
 		d, err := time.ParseDuration(text)
@@ -241,12 +241,12 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		text := resolve(entry).Value
 		first, last := strings.Index(text, ":"), strings.LastIndex(text, ":")
 		if first <= 0 || first == last {
-			return r.errorf(entry, "want an ACL entry as SCHEME:ID:PERMISSIONS, such as world:anyone:cdrwa")
+			return r.errorf(entry, "invalid ACL entry: want SCHEME:ID:PERMISSIONS, such as world:anyone:cdrwa")
 		}
 		a := wire.ACL{ID: wire.ID{Scheme: text[:first], ID: text[first+1 : last]}}
 		var unknown []rune
 		if a.Perms, unknown = wire.ParsePerms(text[last+1:]); len(unknown) > 0 {
-			return r.errorf(entry, "unknown permission %q: want some of cdrwa", unknown[0])
+			return r.errorf(entry, "unknown permission %q in an ACL entry: use the letters c, d, r, w and a", unknown[0])
 		}
 		switch scheme := a.ID.Scheme; {
 		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):

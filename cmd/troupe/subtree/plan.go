@@ -119,7 +119,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 		case p.conn.reserved(n.Path):
 			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", QuotePath(n.Path))
 		case n.Path == last:
-			return nil, fmt.Errorf("%s is listed twice", QuotePath(n.Path))
+			return nil, fmt.Errorf("the znode %s is listed twice", QuotePath(n.Path))
 		}
 		first := len(all)
 		for up := parentOf(n.Path); up != "" && up != "/" && !IsWithin(last, up); up = parentOf(up) {

@@ -86,7 +86,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			continue
 		}
 		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, masked) {
-			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and ADMIN if its ACL has passwords. Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
+			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
 		}
 		e.Data, e.ACL, e.stat = s.data, s.acl, s.stat
 		e.Version, e.Aversion, e.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)

@@ -40,7 +40,7 @@ func Run(o Options, in io.Reader, out, errs io.Writer) (err error) {
 		ports = append(ports, strconv.Itoa(s.Port()))
 	}
 	if _, err := fmt.Fprintln(out, strings.Join(ports, " ")); err != nil {
-		return fmt.Errorf("write the ports: %w", err)
+		return fmt.Errorf("cannot print the servers' client ports to standard output: %w", err)
 	}
 	for lines := bufio.NewScanner(in); lines.Scan(); {
 		words := strings.Fields(lines.Text())
@@ -48,7 +48,7 @@ func Run(o Options, in io.Reader, out, errs io.Writer) (err error) {
 			continue
 		}
 		if _, err := fmt.Fprintln(out, answer(t, c, words)); err != nil {
-			return fmt.Errorf("write an answer: %w", err)
+			return fmt.Errorf("cannot print a command's reply to standard output: %w", err)
 		}
 	}
 	return nil // a read error also means that the test has exited
@@ -80,9 +80,9 @@ func command(t *test, c *zktest.Cluster, name string, args []string) (more strin
 	}
 	switch do := servers[name]; {
 	case do != nil:
-		n, err := strconv.Atoi(one("the number of a server"))
+		n, err := strconv.Atoi(one("a server id"))
 		if err != nil || n < 1 || n > len(c.Servers) {
-			t.Fatalf("there is no server %s, but 1 to %d", args[0], len(c.Servers))
+			t.Fatalf("there is no server %s: the server ids are 1 to %d", args[0], len(c.Servers))
 		}
 		do(c.Servers[n-1])
 	case name == "advance":
@@ -94,7 +94,7 @@ func command(t *test, c *zktest.Cluster, name string, args []string) (more strin
 	case name == "end-session":
 		id, err := parseSession(one("the id of a session"))
 		if err != nil {
-			t.Fatalf("%s is no session id", args[0])
+			t.Fatalf("%s is not a session id", args[0])
 		}
 		c.EndSession(id)
 	case name == "leader":

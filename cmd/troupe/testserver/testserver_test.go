@@ -55,9 +55,9 @@ func TestRun_PrintsPortsAndAnswersCommands(t *testing.T) {
 		t.Errorf("the session still exists after end-session: %v, %v", there, err)
 	}
 	for line, want := range map[string]string{
-		"leader": "ok ", "kill 4": "error there is no server 4, but 1 to 3", "kill": "error kill wants the number of a server",
+		"leader": "ok ", "kill 4": "error there is no server 4: the server ids are 1 to 3", "kill": "error kill wants a server id",
 		"advance soon": "error time: invalid duration", "end-session 0x1": "error zktest: there is no session 0x1",
-		"end-session x": "error x is no session id", "dance": "error there is no command dance",
+		"end-session x": "error x is not a session id", "dance": "error there is no command dance",
 	} {
 		ask(line, want)
 	}

@@ -32,7 +32,7 @@ type Bucket struct {
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
 
 // ErrPreconditionFailed means that a conditional request failed because the object's ETag or existence was not as expected.
-var ErrPreconditionFailed = errors.New("the object was changed by another writer")
+var ErrPreconditionFailed = errors.New("the S3 object was changed by another writer")
 
 // failure converts an error of the MinIO client to an *fs.PathError whose text has no credentials.
 func (b *Bucket) failure(op, name string, err error) error {

@@ -47,7 +47,7 @@ func IsURL(location string) bool { return strings.HasPrefix(strings.ToLower(loca
 func Open(location string, o Options) (*Bucket, error) {
 	name, prefix, _ := strings.Cut(location[len(scheme):], "/")
 	if strings.ContainsAny(name, ":@") || strings.Contains(prefix, "?") { // the error does not quote the URL, which may contain a secret
-		return nil, errors.New("want s3://BUCKET/PREFIX; the endpoint and the credentials come from the AWS_* environment variables")
+		return nil, errors.New("invalid S3 URL: want s3://BUCKET/PREFIX; set the endpoint and the credentials in the AWS_* environment variables, not in the URL")
 	}
 	if err := s3utils.CheckValidBucketName(name); err != nil {
 		return nil, fmt.Errorf("%s: %w", location, err)
@@ -68,7 +68,7 @@ func Open(location string, o Options) (*Bucket, error) {
 	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: credentials.New(recordingProvider{provider, b}), Secure: endpoint.Scheme == "https",
 		Region: region, Transport: transport, MaxRetries: maxAttempts})
 	if err != nil {
-		return nil, fmt.Errorf("the S3 endpoint: %w", err)
+		return nil, fmt.Errorf("cannot create a client for the S3 endpoint: %w", err)
 	}
 	if prefix = strings.Trim(path.Clean("/"+prefix), "/"); prefix != "" {
 		b.prefix = prefix + "/"
@@ -97,7 +97,7 @@ func endpointOf(o Options) (endpoint *url.URL, region string, err error) {
 	}
 	u, err := url.Parse(given)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, "", errors.New("AWS_ENDPOINT_URL: want https://HOST or https://HOST:PORT, without a user or a path")
+		return nil, "", errors.New("invalid AWS_ENDPOINT_URL: want https://HOST or https://HOST:PORT, without a user or a path")
 	}
 	if local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback(); u.Scheme == "http" && !local && !o.AllowHTTP {
 		return nil, "", fmt.Errorf("AWS_ENDPOINT_URL is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", u)
@@ -121,7 +121,7 @@ func newTransport() (*http.Transport, error) {
 		}
 		t.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("AWS_CA_BUNDLE: %s has no certificate in PEM", bundle)
+			return nil, fmt.Errorf("AWS_CA_BUNDLE: %s has no certificate in PEM format", bundle)
 		}
 	}
 	return t, nil
@@ -177,7 +177,7 @@ type sharedFile struct {
 func (f sharedFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	v, err := f.FileAWSCredentials.RetrieveWithCredContext(c)
 	if _, unreadable := errors.AsType[*os.PathError](err); !unreadable && (err != nil || v.AccessKeyID == "" || v.SecretAccessKey == "") {
-		err = fmt.Errorf("%s is malformed, or has no keys for the profile %q", f.Filename, cmp.Or(env("AWS_PROFILE"), "default"))
+		err = fmt.Errorf("the AWS credentials file %s is malformed, or has no keys for the profile %q", f.Filename, cmp.Or(env("AWS_PROFILE"), "default"))
 	}
 	return v, err
 }
@@ -193,7 +193,7 @@ type recordingProvider struct {
 func (r recordingProvider) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	v, err := r.Provider.RetrieveWithCredContext(c)
 	if err != nil {
-		return v, fmt.Errorf("get credentials: %w", err)
+		return v, fmt.Errorf("cannot get credentials for S3: %w", err)
 	}
 	r.bucket.used.Store(&v)
 	return v, nil
