@@ -17,25 +17,26 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-const backupLong = `Copy the data of a serving ensemble to a directory or to S3. The backup has
-everything that was acknowledged before the command began.
+const backupLong = `Back up a running ensemble to a directory or to S3. The backup contains every
+write that was acknowledged before the command began.
 
-The first backup to a location copies a snapshot. Each later one adds the
-transactions since, so that 'troupe restore' can go back to the state after any
-of them. Servers keep only the latest 128 MB of their log. If none has the log
-since the last backup, a new snapshot is copied, and the backup has a gap. To
-avoid gaps, let the command keep running with --every.
+The first backup to a location copies a snapshot. Later backups are incremental:
+they add the new transactions, so 'troupe restore' can restore to any point in
+time. Servers keep only the latest 128 MB of their transaction log. If no server
+still has all transactions since the last backup, a new snapshot is copied, and
+the backup has a gap. To avoid gaps, back up continuously with --every.
 
-The data come from the admin server of the zoo.cfg's server. If that one is
-down or lacks the log, the other servers are asked, at the same port. Servers
-that share a machine have different ports: name the zoo.cfg of each.
+The command downloads the data from the admin server that the zoo.cfg configures.
+If that server is down or lacks the transactions, the command tries the other
+members on the same admin port. If servers share a machine, their ports differ,
+so pass the zoo.cfg of each.
 
 For s3://BUCKET/PREFIX, set the usual variables: AWS_ACCESS_KEY_ID,
-AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT_URL for other stores than
-Amazon's. Several writers may share a prefix.
+AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT_URL for S3-compatible
+services. Several backup processes may write to the same prefix.
 
-A backup that fails or is killed leaves the earlier one as it was. Protect the
-location like the servers' data: it has the contents of all znodes.`
+A backup that fails or is killed leaves the existing backup intact. Protect the
+location as you do the servers' disks: it holds the contents of all znodes.`
 
 const backupExample = `  troupe backup zoo.cfg --to /backups/zk --keep 30d
   troupe backup zoo.cfg --to s3://backups/zk --keep 30d --every 20s --metrics-address :9142
@@ -64,7 +65,7 @@ func newBackup() *cobra.Command {
 	var f backupFlags
 	cmd := &cobra.Command{
 		Use:     "backup",
-		Short:   "Copy the data of a serving ensemble to a directory or to S3",
+		Short:   "Back up a running ensemble to a directory or to S3",
 		Long:    backupLong,
 		Example: backupExample,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
@@ -78,9 +79,9 @@ func newBackup() *cobra.Command {
 		return nil
 	}
 	set := cmd.Flags()
-	set.StringVar(&f.options.Destination, "to", "", "a directory or s3://BUCKET/PREFIX: a new one, or one that has a backup")
-	set.BoolVar(&f.options.ForceSnapshot, "whole", false, "copy a new snapshot, which makes a restore faster")
-	set.StringVar(&f.keep, "keep", "", "the retention period, as in 30d; files that only older states need are removed")
+	set.StringVar(&f.options.Destination, "to", "", "the backup location, new or existing: a directory or s3://BUCKET/PREFIX")
+	set.BoolVar(&f.options.ForceSnapshot, "whole", false, "take a full backup (a new snapshot), which makes a restore faster")
+	set.StringVar(&f.keep, "keep", "", "the retention period, as in 30d; files needed only for older restore points are deleted")
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
 	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
@@ -106,7 +107,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	} else if every, _ = backup.ParseDuration(f.every); every < minInterval {
 		err = &usageError{fmt.Errorf("--every is %q; want a duration of at least %v, as in 20s", f.every, minInterval)}
 	} else {
-		err = refuseFlags(cmd, "is for a single backup; with --every, the log is JSON unless it goes to a terminal", "json")
+		err = refuseFlags(cmd, "cannot be combined with --every, which already logs JSON unless the output is a terminal", "json")
 	}
 	if err != nil {
 		return err

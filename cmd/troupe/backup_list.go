@@ -15,18 +15,18 @@ import (
 
 const backupListLong = `Show the ranges of time that can be restored from a backup, and every gap
 between them. The command reads the manifest and checks that each file exists
-and has its size. It needs no server, and may run beside a backup.
+and has the recorded size. It needs no server, and may run during a backup.
 
-Exit status: 0 also with gaps, 1 if a file is missing or has the wrong size.`
+Exit status: 0 even if there are gaps, 1 if a file is missing or has the wrong size.`
 
 const backupVerifyLong = `Read every file of a backup, replay all transactions in memory, and compare the
 tree with the digests that the servers reported when the files were copied.
 Then show the ranges of time that can be restored, and every gap.
 
-The command needs no server, may run beside a backup, and takes up to twice
+The command needs no server, may run during a backup, and uses up to twice
 the memory of a server's data.
 
-Exit status: 0 also with gaps, 1 if a file is damaged or a digest differs.`
+Exit status: 0 even if there are gaps, 1 if a file is damaged or a digest differs.`
 
 // damagedCode is the code in JSON output for a backup with damaged files.
 const damagedCode remote.ErrorCode = "Damaged"
@@ -78,7 +78,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 			return cli.ErrFailed
 		},
 	}
-	cmd.Flags().StringVar(&from, "from", "", "the backup, in place of the argument")
+	cmd.Flags().StringVar(&from, "from", "", "the backup location, as an alternative to the argument")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	flags.bind(cmd)
 	return cmd

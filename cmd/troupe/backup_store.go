@@ -17,7 +17,7 @@ import (
 type storeFlags struct{ s3.Options }
 
 func (f *storeFlags) bind(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "accept an $AWS_ENDPOINT_URL without TLS on another machine")
+	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
 	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
 }
 

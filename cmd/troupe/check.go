@@ -32,19 +32,20 @@ import (
 	"troupe/persistence/unlocked"
 )
 
-const checkLong = `Read a zoo.cfg and the files that belong to it, as a server does at its start.
-Print warnings and errors, and change nothing. A server that runs with this
-zoo.cfg is not disturbed. Before an upgrade, run the new binary's check: it
-also names the settings that the new release treats more strictly.
+const checkLong = `Validate a zoo.cfg and the files that it refers to, as a server does at startup,
+and print warnings and errors. The check changes nothing, and is safe while the
+server is running. Before an upgrade, run it with the new binary: it also lists
+the settings that the new release treats more strictly.
 
-It runs the start's recovery on a read-only view of the data files, and checks
-the free disk space and the ports. Above 16 MiB of checkpoint, it verifies the
-checksums of what a start reads, and says what it has left out. --full also
-builds the tree, which takes as much memory as a server, and reads the whole log.
+The check runs startup recovery on a read-only view of the data files, and checks
+the free disk space and the ports. If the checkpoint is larger than 16 MiB, it
+only verifies the checksums of the data read at startup, and reports what it
+skipped. With --full, it also reads the whole transaction log and builds the tree,
+which takes as much memory as a server.
 
-It also tests connectivity: it resolves the members' host names, and connects to
-itself with the TLS stores, the keytab and the CLI's certificate (CLIENT_JVMFLAGS).
-This takes at most 5 seconds, and gives only warnings.
+The check also resolves the members' host names, and tests the TLS stores, the
+keytab and the CLI's certificate (CLIENT_JVMFLAGS) with local handshakes. These
+tests take at most 5 seconds, and produce only warnings.
 
 The exit status is 0 if a server would start, with or without warnings, and 1 if
 not. An ensemble member with damaged files starts, and repairs itself before it

@@ -18,8 +18,8 @@ directory or zoo.cfg of a stopped one. The servers may be Apache ZooKeeper or
 Troupe.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
-/zookeeper/config are left out, since they differ from server to server. So are
-the five paths below /keeper whose content a Troupe server generates.`
+/zookeeper/config are left out, since they differ from server to server. The
+five paths below /keeper that a Troupe server generates are left out as well.`
 
 const compareExample = `  troupe compare old1:2181 new1:2181 --auth digest:super:secret
   troupe compare /var/lib/zookeeper zoo.cfg --json`

@@ -37,10 +37,10 @@ The bundle has no passwords, keys or secrets, and no znode data. It does have ho
 names, client addresses, user names, and the znode paths that the log and the
 metrics mention.
 
-Other members are asked at their admin servers. Of a member whose admin server is
-out of reach, the bundle has only what its client port tells: run the command on
-that machine, too. What is missing is printed, and listed in errors.txt. The exit
-status is 1 only if nothing could be collected.
+The command collects from the other members through their admin servers. If a
+member's admin server is unreachable, the bundle has only what its client port
+reports, so run the command on that machine, too. Missing items are printed, and
+listed in errors.txt. The exit status is 1 only if nothing could be collected.
 
 ` + targetHelp
 
@@ -88,7 +88,7 @@ func newDebug() *cobra.Command {
 	}
 	t.bind(cmd)
 	cmd.Flags().StringVar(&to, "to", "", "the file to write, which must not exist; default: troupe-debug-TIME.tar.gz")
-	cmd.Flags().DurationVar(&profile, "cpu-profile", 5*time.Second, "how long to profile the CPU; 0 for not at all")
+	cmd.Flags().DurationVar(&profile, "cpu-profile", 5*time.Second, "how long to profile the CPU; 0 skips the CPU profile")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }

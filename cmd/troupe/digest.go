@@ -16,7 +16,7 @@ superDigest line for zoo.cfg, which gives that user all permissions. For any
 other user, it is the id for an ACL entry.
 
 The command prompts for the password, unless --auth-file or $TROUPE_AUTH has it.
-With a zoo.cfg, it uses its DigestAuthenticationProvider.digestAlg.`
+If you pass a zoo.cfg, its DigestAuthenticationProvider.digestAlg selects the hash.`
 
 const digestExample = `  troupe digest zoo.cfg                                             # asks for the password of super
   troupe digest zoo.cfg --auth-file super.login >> zoo.cfg          # the file has digest:super:PASSWORD

@@ -56,7 +56,7 @@ func newMembershipCommand(w peermsg.MembershipRequest, short, long, done string)
 		},
 	}
 	c.bind(cmd)
-	cmd.Flags().DurationVar(&wait, "wait", wait, "how long to wait")
+	cmd.Flags().DurationVar(&wait, "wait", wait, "how long to wait for the ensemble to apply the request")
 	return cmd
 }
 

@@ -18,17 +18,17 @@ import (
 	"troupe/persistence"
 )
 
-const exportLong = `With --path: write a subtree of any serving ZooKeeper-protocol server as text
+const exportLong = `With --path: write a subtree of any running ZooKeeper-protocol server as text
 that people can review, diff and edit, with data, ACLs and znode kinds. 'troupe
-import' reads it. The text goes to the standard output, or to the file of --to.
+import' reads it. The text goes to standard output, or to the file given with --to.
 
 Without --path: write the data of a stopped server as a data directory of Apache
 ZooKeeper, 3.4 or later. A ZooKeeper server that starts with it has the same
 tree, sessions and zxids. The data of the stopped server are not changed.
 
-For an ensemble, stop all servers first. Export from the one that was stopped
-last, or from each, and take the export with the highest zxid. Copy that
-directory to every ZooKeeper server, and give each a myid of its own.`
+For an ensemble, stop all servers first. Export from the server that stopped
+last, or export from every server and use the export with the highest zxid. Copy
+that directory to every ZooKeeper server, and give each server its own myid.`
 
 const exportExample = `  troupe export --path /app --server zoo1:2181 --to app.yaml
 
@@ -71,8 +71,8 @@ func newExport() *cobra.Command {
 		},
 	}
 	c.bind(cmd)
-	cmd.Flags().StringVar(&to, "to", "", "with --path the file to write; otherwise the dataDir, which must not have data of an Apache ZooKeeper")
-	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a serving ensemble as text")
+	cmd.Flags().StringVar(&to, "to", "", "the file to write (with --path), or else the target dataDir, which must not already contain ZooKeeper data")
+	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a running ensemble as text")
 	cmd.Flags().BoolVar(&versions, "versions", false, "with --path: also write the versions of data and ACLs, which an import then preserves")
 	servers.bind(cmd)
 	return cmd

@@ -13,9 +13,9 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-const finalizeLong = `Finalize an upgrade that upgrade.autoFinalize=false holds: raise the cluster
-version, so that the new release's features and formats are used. After that, no
-server can be rolled back to the previous release on its data.
+const finalizeLong = `Finalize an upgrade when upgrade.autoFinalize=false is set. Finalizing raises the
+cluster version, which enables the new release's features and data formats.
+Afterwards, no server can be downgraded to the previous release with its data.
 
 All members, observers included, have to run the new release and serve clients.
 Any member accepts the command, and so does a standalone server. It succeeds if

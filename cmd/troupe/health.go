@@ -80,7 +80,7 @@ func newHealth() *cobra.Command {
 	}
 	t.bind(cmd)
 	cmd.Flags().StringVar(&canStop, "can-stop", "", "ask whether it is safe to stop this server now: its id, or self")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long for the ensemble to be healthy or, with --can-stop, for that to be safe")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long for the ensemble to be healthy or, with --can-stop, until the server is safe to stop")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }

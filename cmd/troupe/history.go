@@ -16,8 +16,8 @@ import (
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
-what result. They are read from the log in a server's data directory, whether
-the server runs or not, or from a backup. Nothing is changed.
+what result. The command reads the transaction log in the data directory of a
+running or stopped server, or in a backup. It changes nothing.
 
 A server keeps the latest 128 MB of its transaction log. After a snapshot
 transfer, the log starts at that point: read another server's log for earlier
@@ -27,9 +27,9 @@ requests. Requests from before the last checkpoint may have the result
 --values shows the data and ACL before and after each change. If the path was
 deleted, the output ends with the command that restores it from a backup.
 
-A restore moves the earlier data aside, to troupe.before-... in the dataDir. For
-requests from before the restore, name that directory with --data. If the server
-has a dataLogDir, name its troupe.before-... with a second --data.`
+A restore moves the previous data to a directory troupe.before-... in the dataDir.
+To see requests from before the restore, pass that directory with --data. If the
+server has a dataLogDir, pass the matching directory there with a second --data.`
 
 const historyExample = `  troupe log /locks/a zoo.cfg
   troupe log /locks --below --data /var/lib/zookeeper --json
@@ -100,7 +100,7 @@ func newHistory() *cobra.Command {
 	cmd.Flags().StringArrayVar(&dirs, "data", nil, "a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
 	cmd.Flags().StringVar(&since, "since", "", "only requests since this time, as in '2026-03-01 14:30'")
 	cmd.Flags().StringVar(&until, "until", "", "only requests up to this time; a date alone means 00:00 of that day")
-	cmd.Flags().BoolVar(&query.Recursive, "below", false, "also requests for znodes below the path")
+	cmd.Flags().BoolVar(&query.Recursive, "below", false, "include requests for all znodes below the path")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
 	flags.bind(cmd)

@@ -15,7 +15,7 @@ import (
 )
 
 const importLong = `Create the znodes of a file that 'troupe export --path' has written, on any
-serving ZooKeeper-protocol server. FILE may be - for the standard input.
+running ZooKeeper-protocol server. FILE may be - for the standard input.
 
 The whole file is validated first: a mistake is reported with its line, and
 nothing is written. Then the command prints a plan and applies it. It creates
@@ -64,7 +64,7 @@ func newImport() *cobra.Command {
 			}
 			plan.Print(out)
 			if !plan.PreservesVersions && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
-				fmt.Fprintln(errs, "warning: this server cannot set sequence counters or versions, so sequential names may repeat. That needs Troupe at cluster version 7")
+				fmt.Fprintln(errs, "warning: this server cannot set sequence counters or versions, so sequential names may repeat. Setting them needs Troupe at cluster version 7")
 			}
 			if dryRun {
 				fmt.Fprintf(out, "Dry run: nothing was changed. This plan is as of zxid %v.\n", plan.Zxid)

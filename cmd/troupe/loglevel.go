@@ -14,7 +14,7 @@ import (
 )
 
 const logLevelLong = `Print the log level of a running server, or change it with --set. The change
-applies to this one server, until it restarts or the time of --for is over.
+applies to this one server, until it restarts or the --for duration has passed.
 
 ` + targetHelp
 

@@ -101,11 +101,11 @@ func newMembers() *cobra.Command {
 		Short: "List the servers of a running ensemble",
 		Long: `List the servers of a running ensemble: id, role, host, quorum and election
 port, client port, state, last zxid and version. The version is the server's
-release and, after a slash, the latest cluster version that it supports. A line
-below has the active cluster version.
+release and, after a slash, the latest cluster version that it supports. The
+active cluster version is printed below the table.
 
-If the ensemble has changed its membership by itself, a line says why. The last
-line has the version of the membership, which 'reconfig -v' in 'troupe cli' takes.`,
+If the ensemble has changed its membership automatically, the reason is shown. The
+last line is the configuration version, for use with 'reconfig -v' in 'troupe cli'.`,
 		Example: `  troupe ensemble members zoo.cfg
   troupe ensemble members --server zoo1.example:2181`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -211,9 +211,9 @@ func newAdd() *cobra.Command {
 	return r.bind(&cobra.Command{
 		Use:   "add N=HOST:PORT:PORT[:observer];CLIENTPORT",
 		Short: "Add a server to a running ensemble",
-		Long: `Start the new server first. Its zoo.cfg has the server lines of the ensemble,
-and its own. This command waits until the new server follows the ensemble, and
-then adds it.
+		Long: `Add a server to a running ensemble. Start the new server first, with a zoo.cfg
+that has a server.N line for every current member and for the new server. This
+command waits until the new server has synced with the leader, and then adds it.
 
 ` + serverArgument,
 		Example: `  troupe ensemble add '4=zoo4.example:2888:3888;2181' --server zoo1.example:2181`,

@@ -24,7 +24,7 @@ Keeper must have no writers.
 
 Paths, data, ACLs and versions are kept, and no sequence counter goes back.
 Zxids and times are new. Ephemeral znodes, /keeper and /zookeeper are left out.
-Keeper is only read. An interrupted run continues when it is repeated.
+Keeper is not modified. To resume an interrupted run, repeat the command.
 
 The flags for authentication and TLS apply to both sides. The exit status is 0
 only if the copy is verified. 'troupe help clickhouse' has the procedure.`
@@ -62,8 +62,8 @@ func newMigrate() *cobra.Command {
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringSliceVar(&m.from, "from", nil, "Keeper's servers, as HOST:PORT with commas between them")
-	fs.StringSliceVar(&m.to, "to", nil, "Troupe's servers, likewise")
+	fs.StringSliceVar(&m.from, "from", nil, "Keeper's servers, as a comma-separated list of HOST:PORT")
+	fs.StringSliceVar(&m.to, "to", nil, "Troupe's servers, as a comma-separated list of HOST:PORT")
 	fs.BoolVar(&m.DryRun, "dry-run", false, "read Keeper and check the target, but write nothing")
 	fs.BoolVar(&m.SkipEphemeral, "skip-ephemeral", false, "continue even if Keeper has ephemeral znodes, which means that clients are still connected")
 	fs.StringArrayVar(&m.counters, "counter", nil, "PATH=NUMBER: the next sequence number of a znode whose cversion is too high; may be repeated")

@@ -13,7 +13,7 @@ import (
 const reloadLong = `Make a running server read its configuration again, as SIGHUP does, and report the
 outcome. It applies certificates, SASL users, super users, the Kerberos key, quorum
 secrets, connection limits, fairness.*, 4lw.commands.whitelist and the thresholds
-for slow requests. It names the changed settings that need a restart.
+for slow requests. It lists any other changed settings, which need a restart.
 
 If the configuration has an error, nothing changes, and the exit status is 1. See
 'troupe help rotation'.

@@ -16,16 +16,16 @@ import (
 )
 
 const repairLong = `Repair a server's damaged data files. An ensemble member normally does that by
-itself; this command is for a standalone server, and for a member that does not.
+itself; this command is for a standalone server, or a member that cannot.
 
-It verifies all files, and changes nothing if they are intact. Otherwise:
+The command verifies all files, and changes nothing if they are intact. Otherwise:
 
 - If every write can still be read, it rebuilds the files from them.
 - If not, it empties an ensemble member, which then copies the data from its
   leader and does not vote until it has them.
 - On a standalone server, it says which writes are missing and changes nothing.
 
-With --accept-data-loss, the server goes on with the writes before the damage.
+With --accept-data-loss, the server keeps only the writes before the damage.
 An ensemble member then votes as if it had lost nothing: use the flag there only
 if the intact servers cannot form a quorum.
 

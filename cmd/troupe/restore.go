@@ -15,29 +15,30 @@ import (
 	"troupe/cmd/troupe/datadir"
 )
 
-const restoreLong = `With --path: restore one subtree while the ensemble serves. The command prints a
+const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
 plan, and --apply carries it out. It creates missing znodes with their ACLs,
 keeps existing ones unless you give --overwrite, never deletes, and can be run
-again after an interruption. 'troupe log' prints the command for a deletion.
+again after an interruption. For a deleted znode, 'troupe log' prints the restore
+command to run.
 
-Without --path: make a server's data directory from a backup. Stop the server
-first; --dry-run checks the backup while it still runs. After the next start it
-has all znodes as they were. Clients reconnect and get new sessions.
+Without --path: rebuild a server's data directory from a backup. Stop the server
+first; only --dry-run works while the server is running. When the server starts
+again, it has the znodes of the backup. Clients reconnect and get new sessions.
 
 For an ensemble, stop all servers, restore the same backup on each, and only
-then start them. A server that was left out, or that has another backup, keeps
-its data and does not take part; 'troupe status' says so. If only one server has
-lost its data, do not restore: start it without data, and it copies the data of
-the others.
+then start them. A server that was not restored, or was restored from another
+backup, keeps its data and does not join the ensemble; 'troupe status' says so. If
+only one server has lost its data, do not restore: start that server empty, and it
+copies the data from its peers.
 
-The result is the newest state in the backup, or that at a --time or after a
---zxid. 'troupe log' finds them: it reads backups, too.
+By default, the latest state in the backup is restored. For a point-in-time
+restore, pass --time or --zxid. To find the right point, run 'troupe log' on the
+backup.
 
-The command refuses a backup of another ensemble, and one in which a file that
-is needed for that state is damaged. If the server has data, they stay in use
-unless you give --replace, which moves them to troupe.before-... in the same
-directory. To bring them back, restore --from that directory: the command prints
-how.
+The command refuses a backup of another ensemble, and fails if a backup file that
+it needs is damaged. If the server already has data, pass --replace, which moves
+the existing data to troupe.before-... in the same directory. The output includes
+the command that undoes the restore from that directory.
 
 The ensemble keeps the membership that 'reconfig' has last committed.
 The command prints how your zoo.cfg differs from it. With ensemble.servers, a
@@ -107,7 +108,7 @@ func newRestore() *cobra.Command {
 	cmd.Flags().StringVar(&zxid, "zxid", "", "the last transaction to restore")
 	cmd.Flags().StringVar(&when, "time", "", "restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&replace, "replace", false, "move the server's existing data aside")
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "rebuild the state in memory and change nothing; the server may run")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "test the restore in memory and change nothing; works while the server is running")
 	partial.bind(cmd)
 	flags.bind(cmd)
 	return cmd

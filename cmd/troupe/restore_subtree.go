@@ -29,7 +29,7 @@ type subtreeRestore struct {
 var subtreeOnlyFlags = []string{"apply", "as", "overwrite", "unchanged-since", "verbose", "server"}
 
 func (r *subtreeRestore) bind(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.path, "path", "", "restore only this subtree, while the ensemble serves")
+	cmd.Flags().StringVar(&r.path, "path", "", "restore only this subtree, into a running ensemble")
 	cmd.Flags().BoolVar(&r.apply, "apply", false, "with --path: carry out the plan instead of only printing it")
 	r.plan.bind(cmd)
 	r.servers.bind(cmd)

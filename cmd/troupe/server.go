@@ -11,8 +11,8 @@ const serverLong = `Run a server in the foreground until SIGTERM or SIGINT, whic
 Without a zoo.cfg it listens on 127.0.0.1:2181 and keeps its data in
 ./troupe-data. With a zoo.cfg it runs standalone or, if there are server.N
 lines, as a member of an ensemble: the file myid in its dataDir holds its
-server id N. The server logs a warning for each setting that has no effect here,
-and does not start if a value is wrong. In place of a zoo.cfg it takes the XML
+server id N. The server logs a warning for each setting that Troupe ignores,
+and does not start if a value is invalid. In place of a zoo.cfg it takes the XML
 or YAML of a ClickHouse Keeper: see 'troupe help clickhouse'.
 
 The server may be killed at any moment: every acknowledged write is on disk,

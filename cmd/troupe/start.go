@@ -44,7 +44,7 @@ func (b *startOptions) bind(cmd *cobra.Command) {
 	b.configFlag.bind(cmd)
 	b.bindPort(cmd)
 	b.logFlags.bind(cmd)
-	cmd.Flags().DurationVar(&b.wait, "wait", time.Minute, "how long to wait until it serves clients")
+	cmd.Flags().DurationVar(&b.wait, "wait", time.Minute, "how long to wait for the server to serve clients")
 }
 
 func newStart() *cobra.Command {

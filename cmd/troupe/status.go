@@ -23,8 +23,8 @@ import (
 
 const statusLong = `Print whether the server of a zoo.cfg runs and serves clients, and in which
 mode: standalone, leader, follower, observer or read-only. For a member of an
-ensemble, it also prints the ensemble's health. Warnings follow, such as that of
-a certificate that expires.
+ensemble, it also prints the ensemble's health. Any warnings follow, for example
+about an expiring certificate.
 
 The exit status is 0 if this server serves clients, 1 if not. For an exit status
 about the whole ensemble, use 'troupe ensemble health'. The mode of a member is

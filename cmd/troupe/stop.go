@@ -18,8 +18,9 @@ exited. It may have been started by 'troupe start' or by 'troupe server'. If no
 server runs, the command succeeds.
 
 If the ensemble would lose its quorum without this server, the command warns, and
-stops the server all the same. With --keep-quorum it refuses, also when it cannot
-find out. 'troupe ensemble health --can-stop self --wait 5m' waits until it is safe.`
+stops the server anyway. With --keep-quorum, the command refuses instead; it also
+refuses if it cannot check the quorum. To wait until the server is safe to stop,
+run 'troupe ensemble health --can-stop self --wait 5m'.`
 
 const stopExample = `  troupe stop zoo.cfg
   troupe stop zoo.cfg --keep-quorum

@@ -138,7 +138,7 @@ type planFlags struct {
 func (f *planFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.as, "as", "", "write the subtree under this path instead of its own")
 	cmd.Flags().BoolVar(&f.Overwrite, "overwrite", false, "also reset the data and ACLs of existing znodes that differ")
-	cmd.Flags().StringVar(&f.since, "unchanged-since", "", "leave znodes alone that were written after this zxid, which an earlier plan has printed")
+	cmd.Flags().StringVar(&f.since, "unchanged-since", "", "skip znodes that were modified after this zxid; use the zxid that an earlier plan printed")
 	cmd.Flags().BoolVar(&f.Verbose, "verbose", false, "list every znode of the plan")
 }
 

@@ -32,8 +32,8 @@ more:
 --closed, for ZooKeeper 3.4 and later. First restart the old servers one by one
 without their clientPort, the leader last, so that all clients connect to the
 new ensemble. (3.4 does not start without a clientPort: give it one on 127.0.0.1
-that no client uses.) Then run this command with the addresses that clients used
-before. It checks that none of them accepts connections.
+that no client uses.) Then run this command with the old client addresses.
+It checks that none of those addresses accepts connections.
 
 --reconfigure, for ZooKeeper 3.5 and later with reconfigEnabled=true. Clients
 may still be connected to the old servers, which stop serving by themselves.

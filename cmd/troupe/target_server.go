@@ -26,9 +26,9 @@ import (
 	"troupe/wire/client"
 )
 
-const targetHelp = `Name a server in one of three ways:
+const targetHelp = `Select a server in one of three ways:
 
-  zoo.cfg           on the server's machine; its user and root need no password
+  zoo.cfg           on the server's machine; no password needed as the server's user or root
   --server HOSTS    by client port, as in zoo1:2181,zoo2:2181
   --admin URL       by admin server, as in https://zoo1:8080`
 

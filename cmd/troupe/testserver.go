@@ -7,12 +7,12 @@ import (
 )
 
 const testServerLong = `Run one or more servers in memory for a test, until the standard input closes.
-So they end together with the test that has started them, even if the test
+The servers therefore exit with the test that started them, even if the test
 crashes.
 
 When the servers are ready, the command prints their client ports in one line.
-The test may then write commands to the standard input, one a line. Each is
-answered by a line with ok, or with error and the reason.
+The test may then write commands to standard input, one per line. Each command
+is answered with one line: "ok", or "error" and the reason.
 
   advance 1h           advance the clock: sessions, TTL nodes and containers expire
   end-session 0x1f...  end a client's session
@@ -22,7 +22,7 @@ answered by a line with ok, or with error and the reason.
   restore 1            undo what was done to server 1; it gets the same port
   leader               answer ok and the leader's server id
 
-For tests in Go, package zktest has the same without another process.`
+For tests in Go, package zktest offers the same features in-process.`
 
 const testServerExample = `  troupe test-server
   troupe test-server --servers 3 --config maxClientCnxns=5`

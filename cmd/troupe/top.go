@@ -100,10 +100,10 @@ func newTop() *cobra.Command {
 	}
 	t.bind(cmd)
 	cmd.Flags().StringVar(&t.sort, "sort", "cost", "what to rank by: "+keys)
-	cmd.Flags().IntVar(&t.limit, "limit", 15, "the number of clients, and of paths")
+	cmd.Flags().IntVar(&t.limit, "limit", 15, "how many clients and how many paths to show")
 	cmd.Flags().DurationVar(&t.interval, "interval", 2*time.Second, "the refresh interval on a terminal")
-	cmd.Flags().BoolVar(&t.once, "once", false, "print one view, also on a terminal")
-	cmd.Flags().BoolVar(&t.asJSON, "json", false, "print one view as JSON")
+	cmd.Flags().BoolVar(&t.once, "once", false, "print once and exit, even on a terminal")
+	cmd.Flags().BoolVar(&t.asJSON, "json", false, "print once, as JSON")
 	return cmd
 }
 

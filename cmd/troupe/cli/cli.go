@@ -24,11 +24,11 @@ const maxLineBytes = 64 << 20
 const long = `A shell for Troupe and every other server that speaks the ZooKeeper protocol,
 with the commands, flags and output of zkCli.
 
-  troupe cli                                  a shell on the terminal
-  troupe cli --server a:2181,b:2181/app       one of two servers, below /app
+  troupe cli                                  an interactive shell
+  troupe cli --server a:2181,b:2181/app       either server, with the chroot /app
   troupe cli create -e /lock "held by me"     one command
   troupe cli < script                         a command per line
-  troupe cli watch -R /app                    events, until it is stopped
+  troupe cli watch -R /app                    print events until interrupted
 
 TLS and authentication take the same flags and variables as in other commands:
 
@@ -36,28 +36,28 @@ TLS and authentication take the same flags and variables as in other commands:
   TROUPE_AUTH=digest:bob:PASSWORD troupe cli get /secret
 
 The options of zkCli work here, too: -server, -timeout, -r, -waitforconnection
-and -client-configuration. In the file that the last one names, jute.maxbuffer,
-zookeeper.request.timeout and the settings for TLS and SASL have an effect; a
-warning names the others. As with zkCli, these settings may also be -D flags in
+and -client-configuration. In the client configuration file, jute.maxbuffer,
+zookeeper.request.timeout and the TLS and SASL settings are supported; any other
+setting causes a warning. As with zkCli, these settings may also be -D flags in
 $CLIENT_JVMFLAGS or $JVMFLAGS:
 
   -Dzookeeper.client.secure=true             connect with TLS
   -Dzookeeper.ssl.keyStore.location=FILE     the client's certificate
   -Dzookeeper.ssl.trustStore.location=FILE   the certificates to trust
-  -Djava.security.auth.login.config=FILE     a JAAS file, whose section Client authenticates
+  -Djava.security.auth.login.config=FILE     a JAAS file with a Client section
 
 In the shell and in scripts, single or double quotes keep spaces in an argument. For
 data that is not text, get -b prints base64 and get -x a hexadecimal dump, and
 set -b and create -b take base64.
 
-On a terminal there is line editing, a history that is kept in
-~/.troupe_history and that Ctrl-R searches, and completion of commands and znode
-paths by Tab. Ctrl-C cancels a line, or stops waiting for a command. Ctrl-D ends
-the shell. Watch events are shown as they arrive.
+The interactive shell has line editing, and Tab completion of commands and znode
+paths. Ctrl-R searches the history, which is kept in ~/.troupe_history. Ctrl-C
+cancels a line, or stops waiting for a command. Ctrl-D exits the shell.
+Watch events are shown as they arrive.
 
 'troupe cli help create' explains the command create and its flags.
 
-With a script or a single command, only results are printed, and errors on the
+With a script or a single command, only results are printed; errors go to
 standard error. A script continues after a failed command, but exits if no
 server can be reached for 5 seconds. The exit status is 0 if all commands
 succeeded, 1 if any failed. When the shell ends it closes the session, which

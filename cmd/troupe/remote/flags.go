@@ -43,8 +43,8 @@ func (f *Flags) Bind(cmd *cobra.Command) {
 	set.BoolVar(&f.tls, "tls", false, "connect with TLS; implied by --tls-ca and --tls-cert ($TROUPE_TLS=true)")
 	set.StringVar(&f.ca, "tls-ca", "", "the CAs that sign the servers' certificates: PEM, PKCS12 or JKS; default: the system's ($TROUPE_TLS_CA)")
 	set.StringVar(&f.cert, "tls-cert", "", "the client certificate: PEM, PKCS12 or JKS ($TROUPE_TLS_CERT)")
-	set.StringVar(&f.key, "tls-key", "", "its private key in PEM, if that is in a file of its own ($TROUPE_TLS_KEY)")
-	set.StringVar(&f.passwordFile, "tls-password-file", "", "a file with the password of these files ($TROUPE_TLS_PASSWORD_FILE)")
+	set.StringVar(&f.key, "tls-key", "", "the client certificate's private key in PEM, if it is in a separate file ($TROUPE_TLS_KEY)")
+	set.StringVar(&f.passwordFile, "tls-password-file", "", "a file with the password for the TLS key and stores ($TROUPE_TLS_PASSWORD_FILE)")
 }
 
 // Identity is how a command authenticates, and how it verifies servers.
