@@ -124,9 +124,6 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	if err != nil {
 		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %w", what, err)
 	}
-	if cfg.Ensemble() && !cfg.FourLetterWords["srvr"] {
-		mode = "unknown" // the server serves, but srvr is not in its four-letter word whitelist
-	}
 	fmt.Fprintf(out, "Mode: %s\n", mode)
 	if cfg.Gather.Enabled() && len(cfg.Servers) > 0 {
 		voters := len(cfg.Voters())

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
 	"troupe/actors/supervise/subprocess"
 )
 
@@ -158,15 +159,19 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 	const response = "\x00\x00\x00\x24\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	for name, c := range map[string]struct {
 		srvr, connect string
+		servers       []serverlist.Server
 		mode          string
 		err           string
 	}{
-		"srvr tells":          {srvr: "Zookeeper version: x\nMode: leader\nNode count: 1\n", mode: "leader"},
-		"not whitelisted":     {srvr: refused, connect: response, mode: "standalone"},
-		"does not serve":      {srvr: "This ZooKeeper instance is not currently serving requests\n", err: "does not serve clients"},
-		"neither":             {srvr: refused, err: "does not serve clients"},
-		"another program":     {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
-		"a frame, no connect": {srvr: refused, connect: "\x00\x00\x00\x02ab", err: "does not speak"},
+		"srvr tells":                         {srvr: "Zookeeper version: x\nMode: leader\nNode count: 1\n", mode: "leader"},
+		"not whitelisted":                    {srvr: refused, connect: response, mode: "standalone"},
+		"does not serve":                     {srvr: "This ZooKeeper instance is not currently serving requests\n", err: "does not serve clients"},
+		"begins to serve between the probes": {srvr: "This ZooKeeper instance is not currently serving requests\n", connect: response, err: "does not serve clients"},
+		"closes the first connection":        {connect: response, err: "does not serve clients"},
+		"not whitelisted in an ensemble":     {srvr: refused, connect: response, servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
+		"neither":                            {srvr: refused, err: "does not serve clients"},
+		"another program":                    {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
+		"a frame, no connect":                {srvr: refused, connect: "\x00\x00\x00\x02ab", err: "does not speak"},
 	} {
 		cfg := fakePort(t, func(request string) string {
 			if request == "srvr" {
@@ -174,6 +179,7 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 			}
 			return c.connect
 		})
+		cfg.Servers = c.servers
 		mode, err := ServerMode(t.Context(), cfg)
 		if mode != c.mode || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %q, %v, want %q, %q", name, mode, err, c.mode, c.err)

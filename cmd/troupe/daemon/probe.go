@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -24,6 +25,9 @@ const (
 // noSession is a session id that cannot exist: its top byte, the server id, is 255, which no server has.
 const noSession = wire.SessionID(-1)
 
+// notWhitelisted is part of ZooKeeper's answer to a four-letter word that the configuration does not allow.
+const notWhitelisted = "is not in the whitelist"
+
 var modeLine = regexp.MustCompile(`(?m)^Mode: ([\w-]+)$`)
 
 // ClientAddress returns the local address of a configuration's client port, or of its TLS port if it has no plaintext port.
@@ -38,8 +42,11 @@ func ClientAddress(cfg *config.Config) (host string, port int) {
 	return host, port
 }
 
-// ServerMode asks the server at the client port of cfg for its mode, such as leader or standalone. It
-// returns an error if the server does not serve clients.
+// errNotServing is the result of a probe that reaches a server that does not serve clients.
+var errNotServing = errors.New("the server does not serve clients")
+
+// ServerMode asks the server at the client port of cfg for its mode, such as leader or standalone. The mode is "unknown"
+// for a member of an ensemble that does not allow srvr. It returns an error if the server does not serve clients.
 func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -50,10 +57,17 @@ func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	if m := modeLine.FindSubmatch(answer); m != nil {
 		return string(m[1]), nil
 	}
+	// Any other answer settles the question. A second probe could find that the server has begun to serve since.
+	if !bytes.Contains(answer, []byte(notWhitelisted)) {
+		return "", errNotServing
+	}
 	if err := serves(ctx, cfg); err != nil {
 		return "", err
 	}
-	return "standalone", nil // the caller knows whether the server is a member of an ensemble
+	if cfg.Ensemble() {
+		return "unknown", nil
+	}
+	return "standalone", nil
 }
 
 // serves returns an error unless the server answers a connect request for a nonexistent session. Only a server that
@@ -66,7 +80,7 @@ func serves(ctx context.Context, cfg *config.Config) error {
 		return err
 	}
 	if len(answer) < 4 || int(binary.BigEndian.Uint32(answer)) != len(answer)-4 {
-		return errors.New("the server does not serve clients")
+		return errNotServing
 	}
 	if _, err := wire.DecodeConnectResponse(answer[4:]); err != nil {
 		return fmt.Errorf("the server does not speak the ZooKeeper protocol: %w", err)
