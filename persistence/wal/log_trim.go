@@ -39,6 +39,20 @@ func (l *Log) unpinned(below wire.Zxid) wire.Zxid {
 	return below
 }
 
+// TrimLimit returns the highest argument of Trim that leaves at least the given number of bytes in full segments, or 0 if
+// the log is smaller than that. The newest segment does not count, because most of its file may be preallocated.
+func (l *Log) TrimLimit(keepBytes int64) wire.Zxid {
+	l.mu.RLock()
+	list := l.segments.list
+	l.mu.RUnlock()
+	for i := len(list) - 2; i > 0; i-- {
+		if keepBytes -= list[i].bytes(); keepBytes <= 0 {
+			return list[i].low.zxid + 1
+		}
+	}
+	return 0
+}
+
 // Trim removes the records before the given zxid, which must be committed, and frees their space. It may run
 // concurrently with Append. A segment is removed whole once none of its records is needed, which never blocks Append.
 // Records in the base database are deleted in steps, and Append waits for one step at most.

@@ -38,6 +38,27 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	reads(newRetainingLog(&recovered{disk: disk{log: l}, checkpoint: 2}), 1, 0)
 }
 
+// TestRetainingLog_AlwaysKeepsTheLatestRecords: however often checkpoints are written, a backup finds the records that it
+// is missing, unless they are more than minRetainedLogBytes.
+func TestRetainingLog_AlwaysKeepsTheLatestRecords(t *testing.T) {
+	l, _, err := persistence.OpenLog(t.TempDir(), persistence.Options{NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	const recordBytes = 1 << 20
+	const keep, most = minRetainedLogBytes / recordBytes, 2 * minRetainedLogBytes / recordBytes
+	p, data := newRetainingLog(&recovered{disk: disk{log: l}}), make([]byte, recordBytes)
+	for z := wire.Zxid(1); z <= most; z++ {
+		if err := errors.Join(l.Append([]schema.Entry{{Zxid: z, Data: data}}, z), p.Trim(z)); err != nil {
+			t.Fatal(err)
+		}
+		if got := z - l.TrimmedZxid(); got < min(z, keep) || got >= most {
+			t.Fatalf("after %d records of 1 MiB the log has %d, want at least %d and less than %d", z, got, min(z, keep), most)
+		}
+	}
+}
+
 // TestIncomingSnapshot_ServerThatNeverLoggedAnythingKeepsItsLogIntact: a server that has entered an epoch and logged
 // nothing has lost no records, also when it gets the leader's snapshot. A server whose disk was emptied may have lost
 // some.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,10 +25,8 @@ import (
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/sessions"
 	"troupe/persistence"
-	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 const (
@@ -103,54 +100,6 @@ type (
 	// write.
 	takeoverSplitBrain struct{ old string }
 )
-
-// minRetainedLogBytes is the size below which the log is not trimmed, even if checkpoints cover its records. Deleting records
-// costs as much I/O as writing them, but less when many are deleted at once.
-const minRetainedLogBytes = 128 << 20
-
-// retainingLog is a log that is not trimmed while it is smaller than minRetainedLogBytes.
-type retainingLog struct {
-	*wal.Log
-	checkpointed atomic.Bool   // there is a checkpoint
-	covered      atomic.Uint64 // the zxid up to which a checkpoint covers the log
-}
-
-func newRetainingLog(m *recovered) *retainingLog {
-	l := &retainingLog{Log: m.log}
-	l.checkpointed.Store(m.checkpoint > 0)
-	l.covered.Store(uint64(m.checkpoint))
-	return l
-}
-
-// Trim implements txlog.Disk.
-func (l *retainingLog) Trim(below wire.Zxid) error {
-	l.covered.Store(max(l.covered.Load(), uint64(below-1)))
-	if l.checkpointed.Store(true); l.Size() < minRetainedLogBytes {
-		return nil
-	}
-	return l.Log.Trim(below)
-}
-
-// ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
-// an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
-func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
-	if from <= 1 && l.checkpointed.Load() {
-		return nil, persistence.ErrLogTrimmed
-	}
-	entries, err := l.Log.Read(from, maxBytes)
-	if errors.Is(err, persistence.ErrDamaged) && uint64(from) <= l.covered.Load() {
-		// The log is corrupt. Report it as trimmed so that the learner gets a snapshot, because the quorum may need
-		// that learner before this server can be repaired.
-		return nil, persistence.ErrLogTrimmed
-	}
-	return entries, err
-}
-
-// End implements txlog.Disk.
-func (l *retainingLog) End() wire.Zxid { return end(l.Log) }
-
-// end returns the zxid of the last record that was logged, even if that record has been trimmed.
-func end(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }
 
 // Options configure a Replica.
 type Options struct {
