@@ -114,6 +114,28 @@ func (c Config) List() serverlist.Membership {
 	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.held}
 }
 
+// CopyRuntimeState copies from a running server's configuration the fields of c that the server itself changes, or that
+// are not settings. The two configurations then differ only by an operator's edits. active is the membership that the
+// server uses now.
+func (c *Config) CopyRuntimeState(running *Config, active serverlist.Membership) {
+	c.Version, c.File = running.Version, running.File
+	switch {
+	case c.Gather.Enabled(): // the server id and the membership come from the data directory
+		c.MyID, c.Gather.lastID, c.Gather.held = running.MyID, running.Gather.lastID, running.Gather.held
+		c.Servers, c.Groups = running.Servers, running.Groups
+	case c.List().String() == active.String(): // the file lists the result of a reconfig, which is in effect already
+		c.Servers, c.Groups = running.Servers, running.Groups
+		// The server writes client addresses into the dynamicConfigFile in full: "" as 0.0.0.0, and IPv6 without "::".
+		keepSpelling := func(host *string, was string) {
+			if serverlist.SameHost(serverlist.HostOrWildcard(*host), serverlist.HostOrWildcard(was)) {
+				*host = was
+			}
+		}
+		keepSpelling(&c.ClientAddress, running.ClientAddress)
+		keepSpelling(&c.Secure.Address, running.Secure.Address)
+	}
+}
+
 // BindAddress returns the addresses on which the quorum port listens, as host:port separated by "|".
 func (c Config) BindAddress() string {
 	if c.NeedsBootstrap() || c.Gather.Enabled() && c.Gather.Own != "" { // with discovery, do not bind the stored address, which may be missing or outdated

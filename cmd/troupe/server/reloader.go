@@ -112,13 +112,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 		return nil, nil, r.refused
 	}
 	f := r.facts
-	if l := f.Metrics.Ensemble.Membership.Load(); l != nil && l.Servers == next.List().String() { // the server itself wrote this membership, after a reconfig
-		next.Servers, next.Groups = r.active.Servers, r.active.Groups
-	}
-	if next.Gather.Enabled() { // the membership and the server id are state, not configuration
-		next.Servers, next.Groups, next.MyID = r.active.Servers, r.active.Groups, r.active.MyID
-	}
-	next.Version, next.File = r.active.Version, r.active.File // these two fields are not settings, so they must not count as changes
+	next.CopyRuntimeState(&r.active, f.ActiveConfig().List())
 	f.SetWhitelist(next.FourLetterWords)
 	f.SetKeeperAllowList(next.KeeperDeniesCommand)
 	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
