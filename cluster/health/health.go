@@ -233,6 +233,16 @@ func (r Report) CanStop(id wire.ServerID) error {
 	return fmt.Errorf("stopping server %d would leave the ensemble without a quorum: %s", id, strings.Join(r.Problems, "; "))
 }
 
+// CanStopSelf is like CanStop for the server that was asked, whose id cannot be mistyped. That server is safe to stop if
+// it is not a member: it has been removed, or has not joined yet. Without a leader, a removed server is not known to be
+// safe, because the previous membership's quorum may still be needed.
+func (r Report) CanStopSelf(self wire.ServerID) error {
+	if _, member := r.Member(self); !member && (r.LeaderID != wire.Nobody || len(r.Members) == 0) {
+		return nil
+	}
+	return r.CanStop(self)
+}
+
 // CanFinalizeUpgrade returns nil if all members serve clients and support a cluster version, and otherwise the reason.
 func (r Report) CanFinalizeUpgrade(version uint8) error {
 	if r.Status == Unavailable {

@@ -114,3 +114,25 @@ func TestTransferTarget_IsAHealthyVoter(t *testing.T) {
 		}
 	}
 }
+
+func TestCanStopSelf_AllowsNonMember(t *testing.T) {
+	leaderless := func(v *View) { v.Leader = wire.Nobody }
+	for _, c := range []struct {
+		name string
+		view View
+		self wire.ServerID
+		safe bool
+	}{
+		{"removed", view(1, 0), 4, true},
+		{"not joined yet", with(view(0, 0), leaderless), 0, true},
+		{"removed, and no leader", with(view(3, 0), leaderless), 4, false},
+		{"needed for the quorum", view(3, 0, 2), 2, false},
+	} {
+		if err := Assess(c.view).CanStopSelf(c.self); (err == nil) != c.safe {
+			t.Errorf("%s: CanStopSelf = %v, want safe = %v", c.name, err, c.safe)
+		}
+	}
+	if err := Assess(view(3, 0, 2, 3)).CanStop(9); err == nil {
+		t.Error("CanStop of an unknown id = nil, want an error")
+	}
+}

@@ -129,6 +129,8 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 		}
 	case canStop != "" && r.stopped == wire.Nobody:
 		r.err = remote.Errorf(remote.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
+	case canStop != "" && r.stopped == self:
+		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStopSelf(self))
 	case canStop != "":
 		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.stopped))
 	case report.Status == health.Degraded:

@@ -10,6 +10,29 @@ import (
 	"troupe/actors/security/authn"
 )
 
+// The audit log's names for commands of several words are in camel case, like setData.
+const (
+	endSessionOperation         = "endSession"
+	setLogLevelOperation        = "setLogLevel"
+	shedOperation               = "shedConnections"
+	transferLeadershipOperation = "transferLeadership"
+)
+
+// operation returns the command's name in the audit log, which is the same for successful and unauthorized attempts.
+func (c *command) operation() string {
+	switch c.name {
+	case "end_session":
+		return endSessionOperation
+	case "set_log_level":
+		return setLogLevelOperation
+	case "shed_connections":
+		return shedOperation
+	case "transfer_leadership":
+		return transferLeadershipOperation
+	}
+	return c.name
+}
+
 // callerNames returns a caller's user names for logs. A digest name whose password could not be verified gets
 // responder.UnverifiedUserSuffix.
 func callerNames(c access.Caller) (names []string) {

@@ -52,17 +52,6 @@ func (c *command) isBulkTransfer() bool {
 	return c.name == "snapshot" || c.name == "transactions" || c.name == "restore"
 }
 
-// operation is the command's name in the audit log.
-func (c *command) operation() string {
-	switch c.name {
-	case "shed_connections":
-		return shedOperation
-	case "end_session":
-		return endSessionOperation
-	}
-	return c.name
-}
-
 // key returns the key by which concurrent identical requests are coalesced into one response, or "" if this request
 // must get its own response.
 func (c *command) key(r *http.Request) string {

@@ -13,9 +13,6 @@ import (
 // maxBody is the maximum size of a request body.
 const maxBody = 4 << 10
 
-// shedOperation is the audit log's name for shed_connections, in camel case like setData.
-const shedOperation = "shedConnections"
-
 // shedConnections closes a share of the client connections, to rebalance load after a server was down. The name and the
 // fields are those of Apache ZooKeeper 3.10.
 func (s *commandService) shedConnections(q *query, o *object) {

@@ -164,7 +164,7 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 		q.fail(o, http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:
 		s.o.LogControl.SetLevel(level, duration)
-		s.audit(q.Request, q.caller, "setLogLevel", false)
+		s.audit(q.Request, q.caller, setLogLevelOperation, false)
 		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("log level changed at an operator's request") // logged regardless of the current level
 		s.logLevel(q, o)

@@ -77,6 +77,9 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 				}
 			}
 			why := a.CanStop(id)
+			if id == a.ReportedBy {
+				why = a.CanStopSelf(id)
+			}
 			if a.SafeToStop = new(why == nil); why != nil {
 				ok, a.Reason = false, why.Error()
 			}
@@ -118,7 +121,7 @@ func (s *commandService) finalize(q *query, o *object) {
 // leader already.
 func (s *commandService) transferLeadership(q *query, o *object) {
 	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) { // the command does what those words do
-		s.audit(q.Request, q.caller, "transferLeadership", true)
+		s.audit(q.Request, q.caller, transferLeadershipOperation, true)
 		q.fail(o, http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 		return
 	}
@@ -136,7 +139,7 @@ func (s *commandService) transferLeadership(q *query, o *object) {
 		return
 	}
 	if to != r.LeaderID {
-		s.audit(q.Request, q.caller, "transferLeadership", false)
+		s.audit(q.Request, q.caller, transferLeadershipOperation, false)
 		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)
 	}

@@ -20,8 +20,6 @@ const (
 	hiddenPaths = "(hidden)"
 )
 
-const endSessionOperation = "endSession"
-
 // clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit". If the server
 // has not started or the parameter is invalid, it puts an error into the response and returns nil.
 func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c monitor.ClientControl, limit int) {

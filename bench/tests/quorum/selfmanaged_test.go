@@ -109,6 +109,11 @@ func TestSelfManaged_GrowsShrinksAndRejoins(t *testing.T) {
 	last := (leader + 2) % 3
 	g.awaitVoterCounts(last, 1, 0)
 	g.awaitOutput(leader, "status", "Warning: this server is not a member of the ensemble")
+	g.awaitOutput(last, "reload", "the configuration and credentials on disk are in use")
+	g.awaitOutput(leader, "reload", "the configuration and credentials on disk are in use")
+	if out, err := g.command(leader, "ensemble", "health", "--can-stop", "self", "--wait", waitTimeout.String()); err != nil {
+		t.Errorf("health --can-stop self after leaving: %v: %s; want safe to stop", err, out)
+	}
 	g.stop(leader, (leader+1)%3)
 	l.awaitWrites(50)
 	g.up(leader, (leader+1)%3)

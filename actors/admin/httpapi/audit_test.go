@@ -1,0 +1,19 @@
+package httpapi
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestOperation_UnauthorizedAttemptsUseDocumentedNames(t *testing.T) {
+	var got []string
+	for _, c := range commands {
+		if c.right.IsAudited() {
+			got = append(got, c.operation())
+		}
+	}
+	want := []string{"endSession", "finalize", "handover", "hold", "leave", "reload", "restore", "resume", "setLogLevel", "shedConnections", "transferLeadership"}
+	if !slices.Equal(got, want) {
+		t.Errorf("audited operations = %q, want %q", got, want)
+	}
+}
