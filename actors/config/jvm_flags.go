@@ -159,16 +159,15 @@ func (p *parser) reportSkipped(f jvmFlag) {
 	f.word = strings.ReplaceAll(f.word, unknownPart, "$(...)")
 	e := f.entry()
 	e.value = ""
-	reason := "only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg"
-	if f.word == restOfFile {
-		reason = "the file is not a valid shell script"
-	}
 	if line, set := p.entries[e.name]; set && !line.flag {
 		return
 	}
-	if k, known := p.keys.find(e.name); known && k.KeySupport == Refused || slices.Contains(accessControlKeys, e.name) {
-		p.refuse(e, reason)
-		return
+	switch k, known := p.keys.find(e.name); {
+	case f.word == restOfFile:
+		p.warn(e, "the file is not a valid shell script")
+	case known && k.KeySupport == Refused || slices.Contains(accessControlKeys, e.name):
+		p.refuse(e, "only a shell can evaluate it, and it may restrict access, so the server does not start; write the resulting setting into the zoo.cfg")
+	default:
+		p.warn(e, "only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg")
 	}
-	p.warn(e, reason)
 }

@@ -77,10 +77,10 @@ ulimit -n 4096
 			"warning: @/java.env:3: -Dzookeeper.enforceQuota: only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg\n" +
 			"warning: @/java.env:5: \". /etc/default/zookeeper\": only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg\n"},
 		{name: "what protects and needs a shell", files: map[string]string{"java.env": "test -e /x && JVMFLAGS=-Dzookeeper.enforce.auth.enabled=true\n"},
-			problems: "@/java.env:1: -Dzookeeper.enforce.auth.enabled: only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg"},
+			problems: "@/java.env:1: -Dzookeeper.enforce.auth.enabled: only a shell can evaluate it, and it may restrict access, so the server does not start; write the resulting setting into the zoo.cfg"},
 		{name: "what protects, needs a shell and contradicts a flag", env: map[string]string{"JVMFLAGS": "-Dzookeeper.enforce.auth.enabled=false"},
 			files:    map[string]string{"java.env": "if a; then\n  JVMFLAGS=-Dzookeeper.enforce.auth.enabled=true\nfi\n"},
-			problems: "@/java.env:2: -Dzookeeper.enforce.auth.enabled: only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg"},
+			problems: "@/java.env:2: -Dzookeeper.enforce.auth.enabled: only a shell can evaluate it, and it may restrict access, so the server does not start; write the resulting setting into the zoo.cfg"},
 		{name: "what is for clients", files: map[string]string{"java.env": "if a; then CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true; fi\n"}},
 		{name: "no script", files: map[string]string{"java.env": "JVMFLAGS=-Dzookeeper.snapCount=5\n)\n"},
 			want: "SnapCount: 5\nwarning: @/java.env:2: \"the rest of the file\": the file is not a valid shell script\n"},

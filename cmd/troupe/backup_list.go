@@ -85,7 +85,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 }
 
 func printBackupReport(out io.Writer, r *backup.Report) error {
-	fmt.Fprintf(out, "%s: %d snapshots, %d logs, %d bytes\n", r.Location, r.Snapshots, r.Logs, r.Bytes)
+	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, counted(r.Snapshots, "snapshot", "snapshots"), counted(r.Logs, "log", "logs"), r.Bytes)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "STATE\tFROM\tTO\tFIRST ZXID\tLAST ZXID")
 	for ranges, gaps := r.RestorableRanges, r.Gaps; len(ranges)+len(gaps) > 0; {
@@ -108,10 +108,19 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 		fmt.Fprintf(out, "Damaged: %s.\n", why)
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {
-		fmt.Fprintf(out, "Replayed %d transactions to zxid %v: %d znodes, digest %s. %d recorded digests match.\n", p.Transactions, p.Zxid, p.Znodes, p.Digest, p.MatchedDigests)
+		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n", counted(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
+			counted(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
 		if p.FilesWithoutDigest > 0 {
-			fmt.Fprintf(out, "%d files are from an earlier release and have no digest: only their checksums were verified.\n", p.FilesWithoutDigest)
+			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n", counted(p.FilesWithoutDigest, "file", "files"))
 		}
 	}
 	return err
+}
+
+// counted returns a number followed by the singular or the plural.
+func counted[N int | int64](n N, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprintf("%d %s", n, plural)
 }

@@ -186,6 +186,7 @@ func (s Security) verifyHostname(leaf *x509.Certificate, hosts []string) (err er
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), hostsTimeout)
 	defer cancel()
+	err = errors.New("the peer's host is not known")
 	for _, host := range hosts {
 		if err = trust.VerifyHostOrAddress(ctx, net.DefaultResolver, leaf, host, !s.noReverse); err == nil {
 			return nil

@@ -143,8 +143,10 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 			return nil // the requester is no longer a member, so its request changes nothing
 		}
 		address = e.addressOf(servers[i])
-	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil || len(l) != 1 {
+	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
 		return fmt.Errorf("the server's address cannot be parsed: %w", err)
+	} else if len(l) != 1 {
+		return fmt.Errorf("the server's address has %d server lines; want 1", len(l))
 	}
 	question := e.nodeInfo()
 	question.Request = "" // clear the request, or the two servers would call each other back forever

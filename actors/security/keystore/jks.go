@@ -64,8 +64,11 @@ func jksTrustedCertificates(data []byte, password string) ([]*x509.Certificate, 
 		var der []byte
 		if store.IsPrivateKeyEntry(alias) {
 			chain, err := store.GetPrivateKeyEntryCertificateChain(alias)
-			if err != nil || len(chain) == 0 {
-				return nil, fmt.Errorf("the key store entry %q has no certificate: %w", alias, err)
+			if err != nil {
+				return nil, fmt.Errorf("key store entry %q: %w", alias, err)
+			}
+			if len(chain) == 0 {
+				return nil, fmt.Errorf("the key store entry %q has no certificate", alias)
 			}
 			der = chain[0].Content
 		} else {

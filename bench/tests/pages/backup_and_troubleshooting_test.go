@@ -59,7 +59,7 @@ tail -1 printed | sed 's,BACKUP,/var/backups/troupe,' | sh | tail -1 | sh
 `+commandsOf(t, "backups", "## Export and import")+`
 troupe cli get /copy/config
 `, nil)
-	wantInOrder(t, out, "recorded digests match", "To undo the deletion of /app", "Applied: 2 created", "app.yaml has 2 znodes", "Dry run", "Applied: 2 created", "kept")
+	wantInOrder(t, out, "recorded digest", "To undo the deletion of /app", "Applied: 2 created", "app.yaml has 2 znodes", "Dry run", "Applied: 2 created", "kept")
 }
 
 func TestTroubleshooting_DocumentedCommandsReportAHealthyServer(t *testing.T) {

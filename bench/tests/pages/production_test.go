@@ -84,7 +84,7 @@ curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 `
 	restart := "ssh root@zk2 sh -ex <<'END'\ncd /etc/troupe\n" + commandsOf(t, "operating", "## Rolling restart", "## Reload the configuration") + "END\n"
 	out := carryOut(t, threeMachines+deploy+afterwards+restart, programs)
-	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digests match", "sasl: app",
+	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digest", "sasl: app",
 		"\nrefused without a certificate", "\nrefused without a password", "\nhas_quorum 1", "\ntroupe_backup_last_success",
 		"it is safe to stop server 2", "STOPPED", "healthy: 3 of 3 voters healthy", "reloaded")
 	if strings.Contains(out, "world-readable") {

@@ -97,8 +97,10 @@ func (r *Reader) next() ([]byte, error) {
 		return body, nil
 	}
 	data := make([]byte, size)
-	if n, err := lz4.UncompressBlock(body, data); err != nil || n != int(size) {
-		return nil, fmt.Errorf("%w: a block decompressed to %d bytes instead of %d: %v", ErrCorrupt, n, size, err)
+	if n, err := lz4.UncompressBlock(body, data); err != nil {
+		return nil, fmt.Errorf("%w: cannot decompress a block: %v", ErrCorrupt, err)
+	} else if n != int(size) {
+		return nil, fmt.Errorf("%w: a block decompressed to %d bytes instead of %d", ErrCorrupt, n, size)
 	}
 	return data, nil
 }

@@ -103,8 +103,10 @@ func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 	if listed := req.Ticket.DecryptedEncPart.CAddr; len(listed) > 0 {
 		from = listed[0]
 	}
-	if ok, err := req.Verify(key, maxSkew, from, nil); err != nil || !ok {
+	if ok, err := req.Verify(key, maxSkew, from, nil); err != nil {
 		return "", fmt.Errorf("%w: %v", errTicket, err)
+	} else if !ok {
+		return "", errTicket
 	}
 	if a := &req.Authenticator; a.CRealm != req.Ticket.DecryptedEncPart.CRealm {
 		return "", fmt.Errorf("%w: the client's realm in the Kerberos ticket differs from the realm in the authenticator", errTicket)
