@@ -163,7 +163,7 @@ func RemoveImport(dataDir, dataLogDir string, o Options) error {
 func (h dataDirs) writeImport(o Options, a *ImportedData) error {
 	o.NoSync = false // the new generation must be durable before the switch, also on a server that does not sync
 	d := h.directories(importGeneration)
-	s, err := OpenSnapshot(d.Snapshot, o)
+	s, err := snapshot.Create(d.Snapshot, o.storage())
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 		return nil, err
 	}
 	o.NoSync = false // always sync: the received snapshot must be durable before it is activated, even with forceSync=no
-	s, err := OpenSnapshot(h.directories(p).Snapshot, o)
+	s, err := snapshot.Create(h.directories(p).Snapshot, o.storage())
 	if err != nil {
 		return nil, err
 	}

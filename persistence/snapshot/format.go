@@ -22,6 +22,11 @@ const (
 	// compactAtTables is the number of level-0 tables from which LevelDB compacts them.
 	compactAtTables = 192
 
+	// moveAtTables replaces compactAtTables while a new snapshot is filled. Those tables do not overlap, so LevelDB moves
+	// them to the next level without rewriting them. If they stayed in level 0, the first checkpoints would trigger a
+	// compaction that rewrites them all, because a checkpoint's table overlaps every other.
+	moveAtTables = 16
+
 	// maxManifestBytes is the size from which a snapshot's manifest is replaced by a new one.
 	maxManifestBytes = 16 << 20
 )

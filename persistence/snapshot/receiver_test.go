@@ -81,11 +81,15 @@ func TestReceiver_WritesFullTablesAndNoJournal(t *testing.T) {
 	}
 }
 
-// TestFill_DoesNotRewriteItsTables fills a snapshot with so many tables that LevelDB makes writes wait for a compaction.
+// TestFill_DoesNotRewriteItsTables fills a snapshot with more tables than level 0 may hold. They have to leave that level,
+// or else the next checkpoint would have them all compacted.
 func TestFill_DoesNotRewriteItsTables(t *testing.T) {
 	const tableBytes, perTable, tables = 4 << 10, 4, 400
 	disk, counter := faultfs.New(1, nil), new(writeCounter)
-	s := mustOpenState(t, "to", ldb.Options{WriteBuffer: tableBytes, Open: counter.opener(disk)})
+	s, err := Create("to", ldb.Options{WriteBuffer: tableBytes, Open: counter.opener(disk)})
+	if err != nil {
+		t.Fatal(err)
+	}
 	var list []disktest.Node
 	for i := range perTable * tables {
 		list = append(list, disktest.Node{Path: fmt.Sprintf("/%04d", i), Value: make([]byte, tableBytes/perTable-20)})
@@ -100,7 +104,7 @@ func TestFill_DoesNotRewriteItsTables(t *testing.T) {
 			t.Fatal(err)
 		}
 		return int64(stats.LevelTablesCounts[0])
-	}, compactAtTables-1)
+	}, compactAtTables/8)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -57,13 +57,18 @@ type SessionValue struct {
 
 // Open opens the snapshot in dir, or creates an empty one at zxid 0. If the snapshot is damaged,
 // Open returns ErrDamaged and leaves the files as they are.
-func Open(dir string, o ldb.Options) (*Snapshot, error) {
+func Open(dir string, o ldb.Options) (*Snapshot, error) { return open(dir, o, compactAtTables) }
+
+// Create creates an empty snapshot in dir, to be filled by Fill or Receive.
+func Create(dir string, o ldb.Options) (*Snapshot, error) { return open(dir, o, moveAtTables) }
+
+func open(dir string, o ldb.Options, level0Trigger int) (*Snapshot, error) {
 	lo := o.LevelDBOptions(writeBuffer)
 	lo.Compression = opt.SnappyCompression
 	// Each checkpoint adds level-0 tables. Allowing many more of them than by default, and a larger level 1, avoids
 	// most compaction work. Reads do not suffer, because tables are read only at startup. The snapshot's garbage
 	// collector compacts them once they hold too much obsolete data.
-	lo.CompactionL0Trigger, lo.WriteL0SlowdownTrigger, lo.WriteL0PauseTrigger = compactAtTables, 256, 384
+	lo.CompactionL0Trigger, lo.WriteL0SlowdownTrigger, lo.WriteL0PauseTrigger = level0Trigger, 256, 384
 	lo.CompactionTotalSize = 256 << 20
 	db, err := ldb.Open(dir, ldb.KindSnapshot, o, lo)
 	if err != nil {
