@@ -56,6 +56,24 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 	return done
 }
 
+// TestController_CompetitorDoesNotHalveAClientsWritesInFlight: the leader divides the ensemble's throughput, and needs
+// enough queued writes from each client to do so.
+func TestController_CompetitorDoesNotHalveAClientsWritesInFlight(t *testing.T) {
+	const limit = 100
+	control := New(Options{MaxOutstanding: limit})
+	for _, address := range []string{"10.0.0.1", "10.0.0.2"} {
+		conn, got := open(control, address), 0
+		for ; got < 10*limit; got++ {
+			if _, ok := conn.TryAcquire(LaneWrites, 1); !ok {
+				break
+			}
+		}
+		if got != limit {
+			t.Errorf("%s has %d writes in flight, want %d", address, got, limit)
+		}
+	}
+}
+
 func TestController_FairShareIgnoresConnectionCount(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -39,6 +39,10 @@ const (
 	// takes a few hundred microseconds of CPU time. Under contention, LaneCPU admits only MaxBatchCost per CPU: more
 	// work would wait in Go's run queue, which is FIFO rather than fair.
 	MaxBatchCost = 128
+	// sharedWritesFactor enlarges LaneWrites while clients compete in it. The leader can give a client its share only if
+	// that client's writes are waiting there. With half of one server's limit, most of them would be in transit instead,
+	// and a client that is connected to all servers would get the rest.
+	sharedWritesFactor = 2
 	// maxConnects is the number of sessions that may be created concurrently under contention.
 	maxConnects = 96
 	// stallTimeout is how long the CPU lane may go without any capacity being released before it counts as stalled. The
@@ -98,7 +102,7 @@ func New(o Options) *Controller {
 	c.policy.Store(&o.Policy)
 	for lane, options := range [lanes]fair.Options{
 		LaneCPU:           {Discipline: fair.ShareByWorkServed, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
-		LaneWrites:        {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true},
+		LaneWrites:        {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true, SharedLimit: sharedWritesFactor * o.MaxOutstanding},
 		LaneConnects:      {Discipline: fair.ShareByWorkInFlight, Limit: maxConnects},
 		LaneLargeRequests: {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxLargeRequestBytes},
 		LaneFastUploads:   {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxUploadBytes / 4},

@@ -26,6 +26,9 @@ type Options struct {
 	// Overcommit lets a flow that uses less than its share pass a full queue. Without it, a light client would wait
 	// for one of the heavy client's requests to finish.
 	Overcommit bool
+	// SharedLimit, if it is above Limit, is what competing flows divide between them with Overcommit
+	// (ShareByWorkInFlight only). A flow without competitors is still held to Limit.
+	SharedLimit int
 	// Burst is the maximum credit, in cost units, that a flow can accumulate while idle (ShareByWorkServed only). It keeps a
 	// client from losing its share in the gaps between a reply and its next request.
 	Burst int
@@ -166,7 +169,7 @@ func (q *Queue[T]) underShare(f *Flow[T], cost int) bool {
 	if !f.active {
 		weights += f.Weight()
 	}
-	return (f.held+cost)*weights <= q.o.Limit*f.Weight()
+	return weights > f.Weight() && (f.held+cost)*weights <= max(q.o.Limit, q.o.SharedLimit)*f.Weight()
 }
 
 func (q *Queue[T]) admit(f *Flow[T], cost int) {
