@@ -20,7 +20,7 @@ func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 		words string
 		want  []string
 	}{
-		{"disk full", []string{"1. The disk is full (troupe help troubleshooting)", "   A server that cannot write"}},
+		{"disk full", []string{"1. The disk is full (troupe help troubleshooting)", "   A server whose disk is full"}},
 		{"KEEPALIVE", []string{"clientTcpKeepAlive\n"}},
 		{"ssl.crl", []string{". Certificate revocation (troupe help tls)", "  ssl.crl\n"}},
 		{"peerTimeout", []string{"  peerTimeout\n"}},

@@ -67,7 +67,7 @@ func TestLimits_DocumentedLimitsMatchTheCode(t *testing.T) {
 		{"| 512, `globalOutstandingLimit`", "actors/clientconn/gateway", `maxOutstandingPerConn = 512`},
 		{"one per 4 KiB of request or reply", "cluster/fair", `UnitBytes = 4 << 10`},
 		{"latency plus 3 ms", "cluster/fair", `queueDelay = 3 \* time.Millisecond`},
-		{"at least 2 % of the memory limit", "actors/admission", `minHolding\s+= 2\b`},
+		{"to run low on memory | 2 % | 4 % |", "actors/admission", `minHolding\s+= 2\b`},
 		{"disconnected after 30 s", "actors/clientconn/session", `drainTimeout = 30 \* time.Second`},
 		{"events that a client does not read | 65,536", "actors/clientconn/session", `maxQueue = 1 << 16`},
 		{"a multiRead's results | 16 MiB", "actors/data/tree", `maxMultiRead = 16 << 20`},
