@@ -85,7 +85,7 @@ func (r Rules) DenialReason(c Caller, right Right) (why string) {
 	case r.AuthRequiredByKey != "":
 		return "Not authorized: " + r.AuthRequiredByKey + " requires clients to authenticate, so this command requires authentication too"
 	case r.HasPrivateZnodes && !r.SkipACL && right.bypassesACLs():
-		return "Not authorized: ACLs hide part of the data, so authenticate as a super user, or as a user that an ACL names"
+		return "Not authorized: some znodes are protected by ACLs, so authenticate as a super user, or as a user listed in an ACL"
 	}
 	return ""
 }

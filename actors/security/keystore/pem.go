@@ -40,13 +40,13 @@ func pemKeys(data []byte, password string) ([]tls.Certificate, error) {
 func parseKey(block *pem.Block, password string) (any, error) {
 	switch {
 	case block.Headers["DEK-Info"] != "":
-		return nil, errors.New("the private key is encrypted in the format of OpenSSL before 1.0; 'openssl pkcs8 -topk8 -in old.pem' converts it")
+		return nil, errors.New("the private key is encrypted in OpenSSL's legacy PEM format, which is not supported; convert it with 'openssl pkcs8 -topk8 -in old.pem'")
 	case block.Type == "ENCRYPTED PRIVATE KEY" && password == "":
 		return nil, errors.New("the private key is encrypted, and no password is configured for it")
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
 		if err != nil && strings.Contains(err.Error(), "unsupported") {
-			return nil, fmt.Errorf("the private key is encrypted in an old format (%w); 'openssl pkcs8 -topk8 -in old.pem' converts it", err)
+			return nil, fmt.Errorf("the private key is encrypted in an old format (%w); convert it with 'openssl pkcs8 -topk8 -in old.pem'", err)
 		}
 		if err != nil {
 			return nil, errPassword

@@ -173,7 +173,7 @@ func (c *content) open(password string) (plain []byte, err error) {
 		}
 		return decrypt(e.Content.Algorithm, e.Content.Data, password)
 	}
-	return nil, fmt.Errorf("the PKCS12 store has a part of the unsupported content type %s", c.Type)
+	return nil, fmt.Errorf("the PKCS12 store contains data of an unsupported content type (OID %s)", c.Type)
 }
 
 // add stores the key or certificate in a PKCS12 SafeBag. It ignores other kinds of bags, such as passwords.

@@ -138,7 +138,7 @@ func (s *scope) covers(cert *x509.Certificate) error {
 	case s.Attributes || s.Users && cert.IsCA || s.Issuers && !cert.IsCA:
 		return errors.New("the CRL covers other certificates: its issuingDistributionPoint excludes this kind of certificate")
 	case len(s.Point.Names) > 0 && !slices.ContainsFunc(s.Point.Names, named):
-		return errors.New("the downloaded CRL is for another distribution point than the one that the certificate names")
+		return errors.New("the downloaded CRL's distribution point does not match the certificate's CRL distribution point")
 	}
 	return nil
 }

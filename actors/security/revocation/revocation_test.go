@@ -270,7 +270,7 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 		want     string
 	}{
 		"its own part":      {scope: named(name)},
-		"another part":      {scope: named(other), want: "another distribution point"},
+		"another part":      {scope: named(other), want: "distribution point does not match"},
 		"users":             {scope: scope{Users: true}},
 		"issuers":           {scope: scope{Issuers: true}, want: "other certificates"},
 		"indirect":          {scope: scope{Indirect: true}, want: "supported"},

@@ -20,6 +20,12 @@ const (
 	altObject    = 8
 )
 
+// altTypeNames names the supported types of subject alternative names in messages.
+var altTypeNames = map[int]string{
+	altMail: "email address", altDNS: "DNS name", altDirectory: "directory name",
+	altURI: "URI", altAddress: "IP address", altObject: "object identifier",
+}
+
 var altExtension = asn1.ObjectIdentifier{2, 5, 29, 17}
 
 // altNames returns a certificate's alternative names of one kind, in the form that Java uses.
@@ -63,7 +69,8 @@ func altText(n asn1.RawValue) (string, error) {
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))
 		return id.String(), err
 	}
-	return "", fmt.Errorf("cannot identify the client: the subject alternative name type in ssl.x509.clientCertIdSanMatchType (%d) has no text form", n.Tag)
+	return "", fmt.Errorf("ssl.x509.clientCertIdSanMatchType=%d is not a supported type of subject alternative name; "+
+		"want 1 (email address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)", n.Tag)
 }
 
 // byAltName extracts a client's ACL identity from the one subject alternative name that matches the rule.
@@ -79,11 +86,12 @@ func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 		}
 	}
 	if len(fitting) != 1 {
-		return "", fmt.Errorf("cannot identify the client: %d of the client certificate's %d subject alternative names of type %d match ssl.x509.clientCertIdSanMatchRegex, but exactly one must match", len(fitting), len(names), rule.Kind)
+		return "", fmt.Errorf("the client's certificate must have exactly one subject alternative name of type %s that matches "+
+			"ssl.x509.clientCertIdSanMatchRegex, but %d of %d match", altTypeNames[rule.Kind], len(fitting), len(names))
 	}
 	found := rule.Extract.FindStringSubmatch(fitting[0])
 	if found == nil || found[rule.Group] == "" {
-		return "", fmt.Errorf("cannot derive the client's identity from its certificate: the extraction pattern does not match the subject alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
+		return "", fmt.Errorf("cannot derive the client's identity from its certificate: ssl.x509.clientCertIdSanExtractRegex extracts nothing from the subject alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
 	}
 	return found[rule.Group], nil
 }

@@ -82,7 +82,7 @@ func TestListener_IdentifiesClientByAltName(t *testing.T) {
 		}
 	}
 	p.cutoff.Close()
-	if log := p.log.String(); !strings.Contains(log, "2 of the client certificate's 2 subject alternative names") {
+	if log := p.log.String(); !strings.Contains(log, "of type URI that matches ssl.x509.clientCertIdSanMatchRegex, but 2 of 2 match") {
 		t.Errorf("the log does not say why a client is identified by its subject: %s", log)
 	}
 }

@@ -87,9 +87,9 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 			_, insecure := errors.AsType[x509.InsecureAlgorithmError](failed)
 			switch {
 			case insecure:
-				return fmt.Errorf("%w: the certificate of %q is signed by %v, an insecure signature algorithm", err, c.Subject, c.SignatureAlgorithm)
+				return fmt.Errorf("%w: the certificate of %q is signed with %v, an insecure signature algorithm", err, c.Subject, c.SignatureAlgorithm)
 			case failed != nil, bytes.Equal(c.RawIssuer, c.RawSubject) && !isAuthority(named):
-				return fmt.Errorf("%w: the trust store has a different certificate of %q than the one that the peer's chain needs: if the certificate was reissued, import the new one into the trust store", err, named.Subject)
+				return fmt.Errorf("%w: the trust store's certificate for %q does not match the peer's certificate chain; if that certificate was reissued, import the new one into the trust store", err, named.Subject)
 			case !isAuthority(named):
 				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as a CA (keytool -ext bc:c)", err, named.Subject)
 			}
