@@ -80,7 +80,7 @@ const hostNamesKey = "admin.hostNames"
 func hostNames(p *parser, e entry) {
 	for name := range strings.SplitSeq(e.value, ",") {
 		if name = strings.ToLower(trim(name)); name == "" || strings.ContainsAny(name, "/:*") {
-			p.bad(e, "want host names without ports, as zookeeper.example.com")
+			p.bad(e, "want host names without ports, such as zookeeper.example.com")
 			return
 		}
 		p.cfg.Admin.HostNames = append(p.cfg.Admin.HostNames, name)
@@ -89,7 +89,7 @@ func hostNames(p *parser, e entry) {
 
 func commandURL(p *parser, e entry) {
 	if !strings.HasPrefix(e.value, "/") || strings.ContainsAny(e.value, "?#*{} ") {
-		p.bad(e, "want a path that begins with a slash, as /commands")
+		p.bad(e, "want a path that begins with a slash, such as /commands")
 		return
 	}
 	p.cfg.Admin.CommandURL = strings.TrimRight(e.value, "/")

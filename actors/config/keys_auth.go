@@ -159,7 +159,7 @@ func (p *parser) checkQuorumSASL() {
 		switch {
 		case !on || !p.cfg.Ensemble():
 		case p.sslQuorum || len(p.secrets) > 0:
-			p.warn(e, "quorum authentication is configured, so the requirement is met: "+quorumNotSASL)
+			p.warn(e, "this key is not needed, because quorum authentication is already configured: "+quorumNotSASL)
 		default:
 			p.bad(e, quorumNotSASL+": give all servers the same secret with quorumSecretFile=PATH ('openssl rand -hex 32' "+
 				"generates one), or certificates with sslQuorum=true")

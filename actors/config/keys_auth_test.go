@@ -65,7 +65,7 @@ func TestLoad_QuorumSASLNeedsSecretOrTLS(t *testing.T) {
 		t.Errorf("problems = %q, want two that ask for a quorum secret", problems)
 	}
 	files["zoo.cfg"] += "quorumSecret=0123456789abcdef\n"
-	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "the requirement is met: servers authenticate each other with a quorum secret") != 2 {
+	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "is already configured: servers authenticate each other with a quorum secret") != 2 {
 		t.Errorf("got %q, %q; want two warnings and no problem", warnings, problems)
 	}
 }

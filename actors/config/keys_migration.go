@@ -24,7 +24,7 @@ func follow(p *parser, e entry) {
 		address = strings.TrimSpace(address)
 		name, port, err := net.SplitHostPort(address)
 		if err != nil {
-			p.bad(e, fmt.Sprintf("%q: want the address of each old server with its quorum port, as old1:2888,old2:2888", address))
+			p.bad(e, fmt.Sprintf("%q: want the address of each old server with its quorum port, as in old1:2888,old2:2888", address))
 			return
 		}
 		if strings.Contains(name, ":") {

@@ -70,7 +70,7 @@ func (p *parser) checkExporter() {
 	_, m.Plain = p.entries[exporterPrefix+"httpPort"]
 	s, needCert := p.tls.exporter, !p.tls.exporterOpen
 	if why := p.storeError(s, needCert); why != "" {
-		p.warn(e, "the HTTPS metrics port stays closed: "+why)
+		p.warn(e, "cannot open the HTTPS metrics port: "+why)
 		return
 	}
 	m.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: needCert, KeyStore: s.key, TrustStore: s.trust}

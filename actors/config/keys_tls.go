@@ -106,7 +106,7 @@ func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 		return
 	}
 	if s.HasTruncatedPEM() {
-		p.warn(e, tlsstore.ErrTruncated.Error()+": the complete blocks are used, but a reload refuses it")
+		p.warn(e, tlsstore.ErrTruncated.Error()+"; the server starts with the complete blocks, but will refuse to reload this file")
 	}
 	p.warnOfExpiry(e, own, list)
 }

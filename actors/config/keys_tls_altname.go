@@ -30,7 +30,7 @@ func altNameKeys(name *tlsserver.AltName) []Key {
 			func(p *parser, e entry) {
 				v, ok := p.number(e, 0, 8, "the number of a SAN type")
 				if _, known := altKinds[v]; ok && !known {
-					p.bad(e, "this SAN type has no text form; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
+					p.bad(e, "this type of subject alternative name is not supported; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
 				}
 				name.Kind = v
 			}).requires(needAltName),
@@ -69,7 +69,7 @@ func (p *parser) checkAltName() {
 		}
 	}
 	if e, ok := p.entries[clientPrefix+altGroupKey]; ok && a.Group > a.Extract.NumSubexp() {
-		p.bad(e, fmt.Sprintf("%s%s has %d groups", clientPrefix, altExtractKey, a.Extract.NumSubexp()))
+		p.bad(e, fmt.Sprintf("no such capture group: %s%s has %d groups", clientPrefix, altExtractKey, a.Extract.NumSubexp()))
 	}
 	p.tls.secure.AltName = a
 }
@@ -93,7 +93,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 	for i := 0; i < len(text); i++ {
 		rest := text[i:]
 		if found := javaIncompatibleSyntax.FindString(rest); found != "" && (inClass || found != "&&") {
-			return nil, fmt.Errorf("%s is not supported in Troupe's regular expressions", found)
+			return nil, fmt.Errorf("the Java syntax %s is not supported in Troupe's regular expressions", found)
 		}
 		switch {
 		case strings.HasPrefix(rest, `\Q`) && strings.Contains(rest, `\E`):

@@ -145,7 +145,7 @@ func cipherSuites(p *parser, e entry) {
 	}
 	switch {
 	case len(p.tls.secure.Suites) == 0:
-		p.bad(e, "none of these cipher suites is supported; want some like TLS_AES_128_GCM_SHA256 and TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
+		p.bad(e, "none of these cipher suites is supported; want a supported suite, such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	case len(unknown) > 0:
 		p.warn(e, "these cipher suites are not supported, and are ignored: "+strings.Join(unknown, ", "))
 	}
@@ -212,7 +212,7 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 		p.bad(address, "secureClientPortAddress is set but secureClientPort is not")
 	}
 	if s.Port != 0 && s.Port == p.cfg.ClientPort && (serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
-		p.bad(port, "clientPort is the same port; choose another one, or use client.portUnification=true instead")
+		p.bad(port, "the TLS port must differ from clientPort; choose another port, or use client.portUnification=true instead")
 	}
 }
 

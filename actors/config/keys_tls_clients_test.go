@@ -47,13 +47,13 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 			"ssl.x509.clientCertIdSanExtractRegex=^([^.]*)\nssl.x509.clientCertIdSanExtractMatcherGroupIndex=1",
 			func(s Secure) bool { return s.AltName.Match.String() == `.*\.com` && s.AltName.Group == 1 }, ""},
 		{port + stores + san, nil, "clientCertIdSanMatchType is not set"},
-		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=0", nil, "has no text form"},
+		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=0", nil, "type of subject alternative name is not supported"},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6\nssl.x509.clientCertIdSanExtractMatcherGroupIndex=1", nil, "Regex has 0 groups"},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6\nssl.x509.clientCertIdSanMatchRegex=(?=a)", nil, "look-ahead"},
 		{port + stores + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool { return s.AltName == nil }, "only with ssl.x509.clientCertIdType=SAN"},
 		{port + stores + "ssl.ciphersuites=TLS_AES_256_GCM_SHA384", nil, "TLSv1.3 needs TLS_AES_128_GCM_SHA256"},
-		{"secureClientPort=2181\n" + stores, nil, "clientPort is the same"},
-		{"server.1=a:1:2;2181;2181\n" + stores, nil, "clientPort is the same"},
+		{"secureClientPort=2181\n" + stores, nil, "must differ from clientPort"},
+		{"server.1=a:1:2;2181;2181\n" + stores, nil, "must differ from clientPort"},
 		{"secureClientPortAddress=::1", nil, "secureClientPort is not"},
 	} {
 		got, warnings, err := parseString(enough + c.lines + "\n")

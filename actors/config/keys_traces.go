@@ -21,7 +21,7 @@ func traceKeys(c *Config) []Key {
 func traceEndpoint(p *parser, e entry) {
 	u, err := url.Parse(e.value)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
-		p.bad(e, "want a URL, as http://127.0.0.1:4318 (OTLP over HTTP)")
+		p.bad(e, "want a URL, such as http://127.0.0.1:4318 (OTLP over HTTP)")
 		return
 	}
 	if u.User != nil { // credentials in the URL would be shown with the configuration, but never sent

@@ -63,7 +63,7 @@ func (p *parser) checkSecrets() {
 			p.refuse(s.entry, fmt.Sprintf("the secret has %d bytes; want %d or more, such as the output of 'openssl rand -hex 32'",
 				len(s.value), minSecret))
 		case p.sslQuorum:
-			p.refuse(s.entry, "sslQuorum=true is also set: servers authenticate each other with either certificates or a secret; keep one")
+			p.refuse(s.entry, "a quorum secret cannot be combined with sslQuorum=true; remove one of the two")
 		case s.value != first.value:
 			p.refuse(s.entry, fmt.Sprintf("differs from the secret in %s; keep one", first.key))
 		case i == 0:

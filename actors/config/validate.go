@@ -124,7 +124,7 @@ func (p *parser) checkMyID() {
 	_, hasPort := p.entries["clientPort"]
 	first, id := p.cfg.Servers[0], fmt.Sprint(p.cfg.MyID)
 	if p.cfg.NeverAlone && !p.cfg.Ensemble() {
-		p.warn(p.entries["standaloneEnabled"], "an ensemble of one server still reports standalone, not leader")
+		p.warn(p.entries["standaloneEnabled"], "with only one server, the mode is reported as standalone rather than leader, despite this setting")
 	}
 	member := p.cfg.Ensemble() || p.cfg.NeverAlone
 	switch {
