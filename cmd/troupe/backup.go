@@ -211,7 +211,7 @@ func printTaken(out io.Writer, to string, t *backup.Result) {
 	if t.LogGapReason != "" {
 		fmt.Fprintf(out, "All data were copied again: %s.\n", t.LogGapReason)
 	} else if t.FailedSources != "" {
-		fmt.Fprintf(out, "This comes from %s. Before it were asked: %s.\n", t.Source, t.FailedSources)
+		fmt.Fprintf(out, "This comes from %s, because the backup failed on the servers tried first: %s.\n", t.Source, t.FailedSources)
 	}
 	switch {
 	case t.CopiedSnapshot:

@@ -208,7 +208,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 		if err := e.Wipe(i); err != nil {
 			t.Fatal(err)
 		}
-		expectS3(t, store.URL, 0, "They match the digest", "restore", configOf(s), "--from", location)
+		expectS3(t, store.URL, 0, "The znodes match the digest", "restore", configOf(s), "--from", location)
 	}
 	restartEnded(t, e)
 	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.LogsAfterRestore(wire.Zxid(r.Replay.Zxid)))

@@ -290,7 +290,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(t, e)
-	expectBackup(t, "This comes from server 2. Before it were asked: server 1: ", configOf(e.Servers[0]), "--to", to)
+	expectBackup(t, "This comes from server 2, because the backup failed on the servers tried first: server 1: ", configOf(e.Servers[0]), "--to", to)
 	add("/b")
 	if err := e.Servers[1].Kill(); err != nil {
 		t.Fatal(err)
@@ -322,7 +322,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "backup")
 	first, second, third := configOf(e.Servers[0]), configOf(e.Servers[1]), configOf(e.Servers[2])
 	expect(t, 1, "is a duplicate", "backup", first, first, "--to", to)
-	expect(t, 0, "This comes from server 2. Before it were asked: server 1: ", "backup", first, second, third, "--to", to)
+	expect(t, 0, "This comes from server 2, because the backup failed on the servers tried first: server 1: ", "backup", first, second, third, "--to", to)
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }
 

@@ -96,7 +96,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	}
 	fmt.Fprintf(out, "%s: %d znodes and %d sessions at zxid %v.\n", e.SnapshotPath, e.Nodes, e.Sessions, e.Zxid)
 	if _, err := os.Stat(filepath.Join(dir, "myid")); err != nil && len(cfg.Servers) > 0 {
-		fmt.Fprintf(out, "A server of an ensemble does not start there without its number in %s.\n", filepath.Join(dir, "myid"))
+		fmt.Fprintf(out, "A server of an ensemble does not start from this export until you write its server id to %s.\n", filepath.Join(dir, "myid"))
 	}
 	if e.UnresumableSessions > 0 {
 		fmt.Fprintf(out, "%d sessions will not continue there, since Apache ZooKeeper derives passwords from session ids; their clients get new sessions.\n", e.UnresumableSessions)

@@ -223,7 +223,7 @@ command waits until the new server has synced with the leader, and then adds it.
 				s, err := e.Add(ctx, args[0])
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
-					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server, which needs it to start with an empty disk:\n%s", serverlist.FormatServers([]serverlist.Server{s}))
+					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\n%s", serverlist.FormatServers([]serverlist.Server{s}))
 				}
 				return err
 			})

@@ -140,11 +140,11 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 }
 
 func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
-	if fmt.Fprintf(out, "They are as they were at %s.", done.Time.Local().Format(timeLayout)); done.BackupEndsBeforeTarget {
+	if fmt.Fprintf(out, "The znodes are as they were at %s.", done.Time.Local().Format(timeLayout)); done.BackupEndsBeforeTarget {
 		fmt.Fprint(out, " The backup has nothing later.")
 	}
 	if fmt.Fprintln(out); done.DigestVerified {
-		fmt.Fprintln(out, "They match the digest that the server had at this zxid.")
+		fmt.Fprintln(out, "The znodes match the digest that the server had at this zxid.")
 	}
 }
 

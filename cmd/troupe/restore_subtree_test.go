@@ -99,7 +99,7 @@ func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	expect(t, 2, "is reserved for the server", "restore", cfg, "--from", dir, "--path", "/zookeeper/quota")
 	expect(t, 2, "--apply needs --path", "restore", cfg, "--from", dir, "--apply")
 	expect(t, 2, "--path is", "restore", cfg, "--from", dir, "--path", "")
-	expect(t, 0, "They match the digest", "restore", cfg, "--from", dir, "--dry-run")
+	expect(t, 0, "The znodes match the digest", "restore", cfg, "--from", dir, "--dry-run")
 	expect(t, 0, "transactions were added", "backup", cfg, "--to", dir)
 	expect(t, 0, "2 recorded digests match", "backup", "verify", dir)
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,7 +17,33 @@ import (
 // latest is the last released commit.
 const latest = "34b3549"
 
-// Scripts parse the standard output of commands, so every line that a release has printed must keep its text.
+// reworded lists the released sentences that have a new text. Only a sentence for people belongs here: never a line
+// that scripts parse, or one that the released manual quotes.
+var reworded = []struct{ released, now string }{
+	{
+		"This comes from %s. Before it were asked: %s.\n",
+		"This comes from %s, because the backup failed on the servers tried first: %s.\n",
+	},
+	{
+		"The log begins at %s, of %s. What was before is not in it.\n",
+		"The log begins at %s (written %s). Earlier changes are not in the log.\n",
+	},
+	{
+		"What was between %s and %s is not in the backup.\n",
+		"What was written between zxids %s and %s is not in the backup.\n",
+	},
+	{
+		"They are as they were at %s.",
+		"The znodes are as they were at %s.",
+	},
+	{
+		"A server of an ensemble does not start there without its number in %s.\n",
+		"A server of an ensemble does not start from this export until you write its server id to %s.\n",
+	},
+}
+
+// Scripts parse the standard output of commands, so every line that a release has printed must keep its text, unless
+// it is listed in reworded.
 func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
 	released := printed(t, filepath.Join(servertest.ReleasedSource(t, latest), "cmd", "troupe"))
@@ -25,6 +52,14 @@ func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	}
 	now := printed(t, ".")
 	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // the bench and chaos commands are in this directory
+	for _, r := range reworded {
+		old, current := strconv.Quote(r.released), strconv.Quote(r.now)
+		if !released[old] {
+			t.Errorf("release %s does not print %s: remove it from reworded", latest, old)
+		}
+		delete(released, old)
+		released[current] = true // the new text must be printed instead
+	}
 	for line := range released {
 		if !now[line] {
 			t.Errorf("no command prints %s any more", line)

@@ -28,10 +28,10 @@ func (h *History) Print(out io.Writer) error {
 	case h.FirstZxid == "":
 		fmt.Fprintln(out, "The log is empty: earlier changes are in a checkpoint, which has only their result.")
 	case !h.ReachesFirstTxn:
-		fmt.Fprintf(out, "The log begins at %s, of %s. What was before is not in it.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
+		fmt.Fprintf(out, "The log begins at %s (written %s). Earlier changes are not in the log.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
 	}
 	for _, gap := range h.Gaps {
-		fmt.Fprintf(out, "What was between %s and %s is not in the backup.\n", gap.AfterZxid, gap.BeforeZxid)
+		fmt.Fprintf(out, "What was written between zxids %s and %s is not in the backup.\n", gap.AfterZxid, gap.BeforeZxid)
 		if gap.Reason != "" {
 			fmt.Fprintf(out, "The reason: %s.\n", gap.Reason)
 		}
