@@ -143,7 +143,7 @@ func TestBackup_SendsNoPasswordToOtherProcessOnAdminPort(t *testing.T) {
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, 1, "the password is not sent", "backup", configOf(s), "--to", to, "--auth", "digest:super:test")
+	expect(t, 1, "refusing to send the password in clear text", "backup", configOf(s), "--to", to, "--auth", "digest:super:test")
 	for n := len(heard); n > 0; n-- {
 		if text := <-heard; strings.Contains(text, "super:test") {
 			t.Errorf("the impostor on the admin port received the password: %q", text)

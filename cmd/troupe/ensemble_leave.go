@@ -31,7 +31,7 @@ ensemble (ensemble.servers), and 'troupe ensemble resume' resumes them.
 'troupe ensemble add', remove and replace keep working meanwhile.`
 
 // errNotYet means that the ensemble did not apply a membership request before the timeout.
-var errNotYet = errors.New("timed out waiting for the ensemble to apply the membership request")
+var errNotYet = errors.New("timed out waiting for the ensemble to apply the membership change")
 
 func newMembershipCommand(w peermsg.MembershipRequest, short, long, done string) *cobra.Command {
 	var c configFlag
@@ -92,7 +92,7 @@ func requestMembershipOnce(ctx context.Context, c *http.Client, url string) (don
 	}
 	r, err := c.Do(q)
 	if err != nil {
-		return false, "", fmt.Errorf("the server does not answer the membership request: %w", err)
+		return false, "", fmt.Errorf("the server does not answer the request to change the ensemble's membership: %w", err)
 	}
 	defer r.Body.Close()
 	var answer struct {

@@ -167,7 +167,7 @@ func (s *script) preStop([]string) int {
 		err = api.PreStop(context.Background(), podServer(hostname, zooCfg(s.confDir(), ""), log))
 	}
 	if err != nil {
-		printError(log, fmt.Errorf("preStop: the hook failed, so the server is stopping anyway: %w", err))
+		printError(log, fmt.Errorf("preStop: the hook failed, but the server is stopping anyway: %w", err))
 	}
 	return 0
 }

@@ -73,7 +73,7 @@ func newTakeover() *cobra.Command {
 				return &usageError{errors.New("--result only reports the outcome of the last takeover, and cannot be combined with other flags")}
 			}
 			if !o.result && o.reconfigure == (len(o.closed) > 0) {
-				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: close the old ZooKeeper servers' client ports and list their addresses with --closed, or use --reconfigure (ZooKeeper 3.5 or later)")}
+				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")}
 			}
 			cfg, err := c.loadPartial()
 			if err != nil {

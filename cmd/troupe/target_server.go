@@ -61,7 +61,7 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 	}
 	switch {
 	case t.server != "" && t.http != "", (t.server != "" || t.http != "") && t.file.path != "":
-		return &usageError{errors.New("give only one of a zoo.cfg, --server and --admin to select the server")}
+		return &usageError{errors.New("select the server in only one way: with a zoo.cfg, --server or --admin")}
 	case t.server != "":
 		if t.servers, _, err = client.ParseServers(t.server); err != nil {
 			return &usageError{err}

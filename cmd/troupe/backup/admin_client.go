@@ -88,7 +88,7 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	if shown, err := s.useClientCert(); shown || err != nil {
 		return s, err
 	}
-	return nil, fmt.Errorf("the admin server requires HTTPS, and its certificate cannot be read; pass --tls-ca and --tls-cert, or set CLIENT_JVMFLAGS: %w", unread)
+	return nil, fmt.Errorf("cannot connect to the admin server over HTTPS without a certificate: pass --tls-ca and --tls-cert, or name the trust store and keystore in CLIENT_JVMFLAGS. Reading the server's own certificate failed: %w", unread)
 }
 
 // usePort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
@@ -127,8 +127,8 @@ func (s *source) verifyServer(ctx context.Context) error {
 	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
 	if err != nil {
 		if s.exposesPassword() {
-			return fmt.Errorf("the password is not sent, because the admin server at %s cannot be authenticated: set admin.forceHttps=true on the server, or run the backup on "+
-				"the server's machine with the same Troupe release. Cannot use the local admin socket: %w", s.url, err)
+			return fmt.Errorf("refusing to send the password in clear text to %s: set admin.forceHttps=true on the server, or run the backup on "+
+				"the server's machine with the same Troupe release, so that it can use the local admin socket. Connecting to that socket failed: %w", s.url, err)
 		}
 		return nil // no password would be sent in clear text, so no verification is needed
 	}

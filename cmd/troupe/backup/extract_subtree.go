@@ -82,7 +82,7 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 		unread = tail(ctx, s, m, cfg, o, x.step)
 	}
 	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
-		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, and that zxid was not found in the running servers' transaction log", moment.zxid, m.Zxid), unread)
+		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, and the requested zxid was not found in the running servers' transaction log either", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
 		x.BackupEndsBeforeTarget = moment.late && unread != nil

@@ -48,7 +48,7 @@ func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 		if i == len(m.Snapshots)-1 {
 			return nil, fmt.Errorf("zxid %v is not in the backup, which ends at %v", z, end)
 		}
-		return nil, fmt.Errorf("zxid %v is not in the backup: the server purged its transaction log between %v and %v before it was backed up", z, end, m.Snapshots[i+1].Zxid)
+		return nil, fmt.Errorf("zxid %v is not in the backup: the server purged its transaction log between %v and %v before those transactions could be backed up", z, end, m.Snapshots[i+1].Zxid)
 	}
 	return nil, fmt.Errorf("zxid %v is not in the backup, which begins at %v", z, m.Snapshots[0].Zxid)
 }

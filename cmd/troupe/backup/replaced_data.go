@@ -38,7 +38,7 @@ func hasFiles(dir, kind string) bool {
 }
 
 // errPartialData means that only one of a server's dataDir and dataLogDir was named.
-var errPartialData = errors.New("has only a part of a server's data")
+var errPartialData = errors.New("is an incomplete copy of a server's data")
 
 // SymlinkDataDirs creates a temporary dataDir and dataLogDir whose symlinks point to a server's state and WAL directories,
 // so that data moved aside by a restore can be opened. The directories may be given in any order; see HasServerFiles.
@@ -55,7 +55,7 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	for _, kind := range []string{"state", "log"} {
 		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
 		if i < 0 {
-			return "", "", "", fmt.Errorf("%s %w: an earlier restore saved the old data in two directories of this name, in dataDir and in dataLogDir; pass the other one with a second --data", dirs[0], errPartialData)
+			return "", "", "", fmt.Errorf("%s %w: the restore that saved it split the data between dataDir and dataLogDir. Each has a directory of this name: pass the other directory with a second --data", dirs[0], errPartialData)
 		}
 		dir, err := filepath.Abs(dirs[i])
 		if err == nil {

@@ -69,7 +69,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	defer from.Progress.Stop()
 	defer func() {
 		if errors.Is(err, errDamaged) {
-			err = fmt.Errorf("%w. Nothing is restored from this damaged backup", err)
+			err = fmt.Errorf("%w. The backup is damaged, so nothing was restored", err)
 		}
 	}()
 	if !HasServerFiles(dir) {

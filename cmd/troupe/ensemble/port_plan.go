@@ -1,7 +1,6 @@
 package ensemble
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -117,6 +116,6 @@ func portsFree(all []member) error {
 		return nil
 	}
 	n := len(all) - 1
-	return errors.New("cannot start the local ensemble, because these ports are taken on " + host + ": " + strings.Join(taken, ", ") + "; " +
-		fmt.Sprintf("choose another --base-port: with base port P, the servers listen on P to P+%d and P+%d to P+%d", n, portStep, portStep+n))
+	return fmt.Errorf("cannot start the local ensemble, because these ports are taken on %s: %s; "+
+		"choose another --base-port: with base port P, the servers listen on P to P+%d and P+%d to P+%d", host, strings.Join(taken, ", "), n, portStep, portStep+n)
 }

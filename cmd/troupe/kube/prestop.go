@@ -173,7 +173,7 @@ func (s PreStopServer) health(ctx context.Context) *health.Report {
 func (c *Client) PreStop(ctx context.Context, s PreStopServer) error {
 	name, _, ok := splitPodName(s.Hostname)
 	if !ok {
-		return fmt.Errorf("the host name %s is not that of a StatefulSet pod (NAME-ORDINAL)", s.Hostname)
+		return fmt.Errorf("the host name %s is not a StatefulSet pod name: want NAME-ORDINAL, as in troupe-0", s.Hostname)
 	}
 	t := termination{}
 	t.self, _, _ = strings.Cut(s.Hostname, ".")

@@ -117,7 +117,7 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot parse the membership in /zookeeper/config: %w", err)
 	}
 	if len(e.list.Servers) == 0 {
-		return errors.New("this server is standalone: to add others, start it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
+		return errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
 	}
 	return nil
 }

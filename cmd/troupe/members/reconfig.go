@@ -138,7 +138,7 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 	o.Servers, o.Session, o.Password = clientAddresses(s), e.conn.SessionID(), e.conn.Password()
 	there, err := client.Dial(ctx, o)
 	if errors.Is(err, client.ErrSessionExpired) {
-		return fmt.Errorf("server %d is standalone or belongs to another ensemble: stop it, move its data away and start it with this ensemble's server lines", s.ID)
+		return fmt.Errorf("server %d is standalone or belongs to another ensemble: stop it, move its data away and start it with this ensemble's server.N lines in its zoo.cfg", s.ID)
 	}
 	if err != nil {
 		return err

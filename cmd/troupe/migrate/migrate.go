@@ -132,7 +132,7 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for _, n := range t.nodes {
 		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
 			return remote.Errorf(remote.PreconditionFailed, "cannot derive the sequence counter of %s: its cversion, %d, has overflowed or is about to. "+
-				"Create and delete a sequential child in Keeper to see the current number, then pass a higher one with --counter PATH=NUMBER", subtree.QuotePath(n.Path), n.NextSequence)
+				"Set the counter with --counter PATH=NUMBER, to a number above the current one. To see the current number, create a sequential child in Keeper, then delete it", subtree.QuotePath(n.Path), n.NextSequence)
 		}
 	}
 	return nil
@@ -145,7 +145,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: Troupe already has a znode %s that was not copied from Keeper. Start Troupe with empty data directories", subtree.QuotePath(path))
 	}
 	if !troupe.DetectsContainerAndTTLNodes() { // only Troupe supports getKind, so this also catches swapped arguments
-		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or its keeper.features setting disables the ClickHouse Keeper extensions: check --to and that setting")
+		return nil, remote.Errorf(remote.PreconditionFailed, "the target does not support the requests that a migration needs: check that --to is a Troupe ensemble of this version, and that its keeper.features setting enables the ClickHouse Keeper extensions")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {
 		if i, known := t.index[n.Path]; !known || n.Path != "/" && (n.Version != t.nodes[i].Version || !bytes.Equal(n.Data, t.nodes[i].Data)) {

@@ -124,7 +124,7 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 		return fmt.Errorf("%s", why)
 	}
 	if err := json.Unmarshal(body, answer); err != nil {
-		return fmt.Errorf("the response from %s is not that of a Troupe admin server: %w", a.root, err)
+		return fmt.Errorf("cannot parse the response from %s, which may not be a Troupe admin server: %w", a.root, err)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	}
 	a := httpapi.New(o)
 	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
-		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket, so troupe commands on this machine must use the admin port; 'troupe backup' then needs HTTPS to authenticate with a password")
+		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: troupe commands on this machine must use the admin port instead, and 'troupe backup' sends a password to that port only over HTTPS")
 	}
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {

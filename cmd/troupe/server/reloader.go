@@ -79,7 +79,7 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 func (r *reloader) load(cause string) (next config.Config, changed []string, ok bool) {
 	next, warnings, err := config.Load(r.path)
 	if err == nil && r.active.Secure.Login.SASL() && !next.Secure.Login.SASL() {
-		err = errors.New("cannot reload the configuration: the JAAS file or its server section is missing, and SASL cannot be disabled without a restart")
+		err = errors.New("cannot reload the configuration: the JAAS file or its server section is missing, which would disable SASL. Restore the file, or restart the server to disable SASL")
 	}
 	if err == nil {
 		changed, err = r.server.ReloadCredentials(&next)

@@ -199,7 +199,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	switch name {
 	case "data":
 		if value.Style == 0 && (strings.HasPrefix(text, "“") || strings.HasPrefix(text, "‘")) {
-			return r.errorf(value, "the value starts with a typographic (curly) quote, which YAML treats as data: use straight quotes instead or, to keep the curly ones, around them")
+			return r.errorf(value, "the value starts with a typographic (curly) quote, which YAML treats as data: replace it with a straight quote. If the curly quote is part of the data, enclose the whole value in straight quotes")
 		}
 		if !isNull(value) {
 			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
@@ -252,7 +252,7 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):
 			return r.errorf(entry, "invalid ACL id for the scheme %q: want world:anyone, ip:ADDRESS, digest:USER:HASH, sasl:USER or x509:SUBJECT, and one entry per list item", scheme)
 		case masked(a):
-			return r.errorf(entry, "the password hash of this ACL entry is masked: export as a user with the ADMIN permission")
+			return r.errorf(entry, "the password hash of this ACL entry is masked, so it cannot be imported: export the znode again as a user with the ADMIN permission")
 		}
 		n.ACL = append(n.ACL, a)
 	}

@@ -115,7 +115,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 		n := &nodes[i]
 		switch {
 		case !p.conn.validPath(n.Path):
-			return nil, fmt.Errorf("%q is not a valid path", n.Path)
+			return nil, fmt.Errorf("%q is not a valid path for a znode", n.Path)
 		case p.conn.reserved(n.Path):
 			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", QuotePath(n.Path))
 		case n.Path == last:
