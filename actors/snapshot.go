@@ -20,7 +20,7 @@ var ErrNotServing = errors.New("this server is not serving clients")
 func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
 	answer, err := s.system.Root.RequestFuture(s.root, &tree.SaveCheckpoint{}, within).Result()
 	if err != nil {
-		return nil, fmt.Errorf("no checkpoint was written within %v: %w", within, err)
+		return nil, fmt.Errorf("cannot take a snapshot: the server did not finish writing its data to disk within %v: %w", within, err)
 	}
 	if _, saved := answer.(*tree.CheckpointSaved); !saved {
 		return nil, ErrNotServing

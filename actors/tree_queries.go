@@ -38,7 +38,7 @@ func (s *Server) Measure(from uint32, limit int, within time.Duration) (*respond
 func queryTree[T any](s *Server, question any, within time.Duration) (answer T, err error) {
 	got, err := s.system.Root.RequestFuture(s.root, question, within).Result()
 	if err != nil {
-		return answer, fmt.Errorf("the server's data tree has not answered a query within %v: %w", within, err)
+		return answer, fmt.Errorf("the server could not read its znodes and sessions within %v: %w", within, err)
 	}
 	answer, ok := got.(T)
 	if !ok {

@@ -41,7 +41,7 @@ func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (sna
 		s.err = errors.New("the file does not have the header of a snapshot")
 	}
 	if v := s.int32(); s.err == nil && v != formatVersion {
-		s.err = fmt.Errorf("the snapshot has format version %d, and this server reads %d only", v, formatVersion)
+		s.err = fmt.Errorf("the snapshot has format version %d, but this server supports only version %d", v, formatVersion)
 	}
 	s.int64() // the header's database id, which is always -1
 	found.nodes, found.sessions = r.content(s, progress)

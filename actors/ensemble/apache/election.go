@@ -50,7 +50,7 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 			e.ElectionAddresses = addresses
 			return
 		}
-		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot write its vote to disk")
+		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot save the old servers' election addresses to disk")
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollAgain):

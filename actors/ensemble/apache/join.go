@@ -195,7 +195,7 @@ func (j *LeaderHandshake) handshake() error {
 		}
 		h, err := j.next()
 		if err != nil {
-			return fmt.Errorf("the server closed the connection: %w", err)
+			return fmt.Errorf("the old ZooKeeper server closed the connection: %w", err)
 		}
 		switch h.Kind {
 		case peermsg.PacketDiff, peermsg.PacketTrunc, peermsg.PacketSnap:

@@ -37,12 +37,12 @@ func (n *Network) FetchClientUsage(ctx context.Context, id wire.ServerID) (_ jso
 			continue
 		}
 		if answer.Usage == nil {
-			return nil, errors.New("the peer did not report its client usage: it does not serve clients, does not know this server's address, or runs an earlier release")
+			return nil, errors.New("the peer did not report its busiest clients: it does not serve clients, does not know this server's address, or runs an earlier release")
 		}
 		return answer.Usage, nil
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil, errors.New("the peer has not answered the request for its client usage in time")
+		return nil, errors.New("the request for the peer's busiest clients timed out")
 	}
 	return nil, err
 }

@@ -48,7 +48,7 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	case l.up:
 		l.heartbeat(false)
 	case l.connected && !l.leaving && now-l.since > max(2*limit, time.Second):
-		why := errors.New("the peer does not connect back to this server, or is not ready")
+		why := errors.New("the peer has not opened its own connection to this server: it cannot reach this server's quorum port, or is not ready yet")
 		if l.refusals.isNew(why.Error()) {
 			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a peer is reachable, but the handshake does not complete")
 		}

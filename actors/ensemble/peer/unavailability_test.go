@@ -74,7 +74,7 @@ func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
 	}
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{}, RecoveredLog: zab.RetainedState{Config: c}})
 	p.node.Received(2, &peermsg.Notification{State: peermsg.Following, Leader: 3})
-	if got := p.unavailability().String(); got != "the ensemble has a leader, and this server has no link to it; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
+	if got := p.unavailability().String(); got != "the ensemble has a leader, but this server is not connected to it; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
 		t.Errorf("reason = %q, want that leader 3 is unreachable", got)
 	}
 }

@@ -154,11 +154,11 @@ var table = [kinds]entry{
 	NoQuorum:        {"no_quorum", "too few voters can be reached", "start the others"},
 	PeerUnresolved:  {"peer_unresolved", "server %v: host name %v does not resolve", "correct its address or the DNS record"},
 	PeerDown:        {"peer_down", "server %v: connection refused at %v", "start it, or correct its address"},
-	PeerTimeout:     {"peer_unreachable", "server %v: %v does not answer", "start its machine, or check the network and its firewalls"},
+	PeerTimeout:     {"peer_unreachable", "server %v: %v does not answer", "check that its machine is running, and that no firewall blocks the connection"},
 	PeerRefused:     {"peer_refused", "server %v: the link is rejected by server %v: %v", ""},
 	PeerUnreachable: {"peer_unreachable", "server %v: %v", ""},
 	NotAMember: {"not_a_member", "this server is not a member of the ensemble",
-		"stop it, or add it with 'troupe ensemble add'. If the ensemble uses ensemble.servers, add it by " +
+		"stop it, or add it with 'troupe ensemble add'. If the ensemble uses ensemble.servers, let this server rejoin by " +
 			"moving the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place and restarting it"},
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
@@ -168,13 +168,13 @@ var table = [kinds]entry{
 		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time. " +
 			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
-	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, and this server has no link to it",
+	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
-	Syncing: {"syncing", "the leader has not brought this server up to date yet", ""},
+	Syncing: {"syncing", "this server is still synchronizing with the leader", ""},
 	LogDiverged: {"log_diverged", "this server has committed writes up to %v, which the ensemble lacks",
 		"it discards these writes and copies the ensemble's data. A copy of its old data is kept in its dataDir as troupe.before-*. " +
 			"To revert to that copy, see Diverged logs in 'troupe help recovery'"},
-	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and a quorum needs both",
+	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and there is no quorum without both of them",
 		"start the other voters, or see Diverged logs in 'troupe help recovery'"},
 	DigestMismatch: {"digest_mismatch", "digest mismatch: %v; nothing is deleted",
 		"decide which servers have the correct data, and stop all servers. " +
@@ -182,14 +182,14 @@ var table = [kinds]entry{
 			"and set trustEmptyServers=true for one start. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
 		"start the old servers. If they are permanently lost, replace the 'follow' setting with trustCopiedData=true on all new servers for one start"},
-	TakeoverIncomplete: {"takeover_incomplete", "this server has copied the data of an Apache ZooKeeper ensemble that has not handed over to it",
+	TakeoverIncomplete: {"takeover_incomplete", "this server has replicated the data of an Apache ZooKeeper ensemble, but that ensemble has not handed over: the takeover is incomplete",
 		"restore the 'follow' setting and run 'troupe takeover', or, if other servers have already taken over, start them. If the old ensemble is permanently lost, " +
 			"set trustCopiedData=true on all new servers for one start"},
 	TakeoverSplitBrain: {"split_brain", "split brain: each of two ensembles has writes that the other lacks. The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
 		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
 			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
 	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and server %v, which may have data, is unreachable",
-		"start it, or the ensemble will bootstrap without it after initLimit"},
+		"start that server, or the ensemble will bootstrap without it when initLimit expires"},
 	PeerHasData: {"peer_has_data", "server %v may have data, but runs standalone or with a different membership",
 		"restart it with the membership configuration of this server"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy", "see Only an observer has data in 'troupe help recovery'"},
@@ -200,7 +200,7 @@ var table = [kinds]entry{
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
 		"decide which ensemble to keep. Stop all servers of the other ensemble, " +
 			"move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, and start them. " +
-			"If you discard the ensemble that is named first, also set trustEmptyServers=true on its servers for one start"},
+			"If you discard the first of the two ensembles in this message, also set trustEmptyServers=true on its servers for one start"},
 	Starting:          {"starting", "this server does not serve clients yet", ""},
 	Restarting:        {"restarting", "this server is restarting after a failure: %v", ""},
 	ApplyLag:          {"apply_lag", "the data tree is stuck at zxid %v: later log entries have not been applied for %v", ""},
@@ -212,7 +212,7 @@ var table = [kinds]entry{
 	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
-	StandalonePeerHasData: {"peer_has_data", "%v has standalone data, and is in no ensemble yet",
+	StandalonePeerHasData: {"peer_has_data", "%v has data from running standalone, and has not joined an ensemble yet",
 		"start it with the same ensemble.servers. If this server has data too, only one copy can be kept: on the server whose data you discard, " +
 			"move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and restart that server"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
@@ -239,7 +239,7 @@ var table = [kinds]entry{
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
 	StartAsFollower: {"join_only", "this server has no data and is configured to start as a follower, so it does not bootstrap an ensemble",
 		"add it to the running ensemble. To bootstrap a new ensemble instead, remove startAsFollower (start_as_follower) on one server"},
-	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once the other servers confirm that they form a healthy quorum without it: %v",
+	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and will repair itself once the other servers confirm that they form a healthy quorum without it: %v",
 		"see Automatic repair in 'troupe help reliability'"},
 	LatentCorruption: {"latent_damage", "the background scrub has found damaged files, and this server keeps serving from memory: %v",
 		"do not restart it; see Background scrub in 'troupe help reliability'"},

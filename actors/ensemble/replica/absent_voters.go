@@ -63,6 +63,6 @@ func (e *ensemble) storeUnreachable() {
 	}
 	slices.Sort(ids)
 	if err := metadata.SetUnreachableAtBootstrap(e.r.o.Config.DataDir, e.r.o.Persistence.Files, ids); err != nil {
-		e.r.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot store which voters were unreachable at bootstrap; after a restart, this server no longer warns about those voters")
+		e.r.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot save the list of voters that were unreachable at bootstrap; after a restart, this server will no longer warn that those voters may have other data")
 	}
 }

@@ -190,7 +190,7 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 			moves = append(moves, *l.AddressChange)
 		}
 		if slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID && p.DialedAddress != l.Address }) {
-			r.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).Msg("found a member at another address")
+			r.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).Msg("a member's address has changed; this server now connects to the new address")
 			r.o.Network.OverrideAddress(l.ID, l.Address)
 		}
 	}

@@ -73,7 +73,7 @@ func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zooke
 func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.Config, log zerolog.Logger) error {
 	if adopted == 0 {
 		log.Warn().Str("code", "import_data_ignored").Str("files", files.NewestFile()).Str("own", cfg.StateDir()).
-			Msg("found Apache ZooKeeper data, which is ignored because this server has its own; to import it, stop this server and move its own data away")
+			Msg("found Apache ZooKeeper data, which is ignored because this server already has Troupe data; to import the ZooKeeper data, stop this server and move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place")
 		return nil
 	}
 	later, err := files.LogStartingAfter(adopted)
@@ -186,7 +186,7 @@ func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
-		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data has a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the imported data away, and set dataLogDir to that directory")
+		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data has a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and set dataLogDir to that directory")
 	}
 	if f.RemovedEphemerals > 0 {
 		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
