@@ -14,12 +14,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// latest is the last released commit.
-const latest = "34b3549"
-
-// reworded lists the released sentences that have a new text. Only a sentence for people belongs here: never a line
+// rewordedSentences lists the released sentences that have a new text. Only a sentence for people belongs here: never a line
 // that scripts parse, or one that the released manual quotes.
-var reworded = []struct{ released, now string }{
+var rewordedSentences = []struct{ released, now string }{
 	{
 		"This comes from %s. Before it were asked: %s.\n",
 		"This comes from %s, because the backup failed on the servers tried first: %s.\n",
@@ -40,22 +37,46 @@ var reworded = []struct{ released, now string }{
 		"A server of an ensemble does not start there without its number in %s.\n",
 		"A server of an ensemble does not start from this export until you write its server id to %s.\n",
 	},
+	{
+		"Its admin server resets counters only for users who log in there: 4lw.commands.whitelist lacks srst, crst and stmk.",
+		"The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.",
+	},
+	{
+		"Jobs that copy the old servers' version-2 copy old data from now on: use 'troupe backup' in their place.",
+		"Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.",
+	},
+	{
+		"Put this line into the zoo.cfg of every server, for a start without data:\n%s",
+		"Add this line to the zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\n%s",
+	},
+	{
+		"The data of an Apache ZooKeeper were taken over: %s.\n",
+		"Imported the data of Apache ZooKeeper: %s.\n",
+	},
+	{
+		"The list of servers is %s.\n",
+		"The membership is %s.\n",
+	},
+	{
+		"To go back to it, %s%s:\n  troupe restore%s --from %s --replace\n",
+		"To undo the restore, %s%s:\n  troupe restore%s --from %s --replace\n",
+	},
 }
 
 // Scripts parse the standard output of commands, so every line that a release has printed must keep its text, unless
-// it is listed in reworded.
+// it is listed in rewordedSentences.
 func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
-	released := printed(t, filepath.Join(servertest.ReleasedSource(t, latest), "cmd", "troupe"))
+	released := printed(t, filepath.Join(servertest.ReleasedSource(t, previousRelease), "cmd", "troupe"))
 	if len(released) < 50 {
 		t.Fatalf("found %d output lines in the release's source, want at least 50", len(released))
 	}
 	now := printed(t, ".")
 	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // the bench and chaos commands are in this directory
-	for _, r := range reworded {
+	for _, r := range rewordedSentences {
 		old, current := strconv.Quote(r.released), strconv.Quote(r.now)
 		if !released[old] {
-			t.Errorf("release %s does not print %s: remove it from reworded", latest, old)
+			t.Errorf("release %s does not print %s: remove it from rewordedSentences", previousRelease, old)
 		}
 		delete(released, old)
 		released[current] = true // the new text must be printed instead
