@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -62,6 +63,27 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	for _, r := range reason.AllTemplates() {
 		if !strings.Contains(said, "'"+strings.ReplaceAll(r.Text, "'", "’")+"'") {
 			t.Errorf("the message %q has no translation", r.Text)
+		}
+	}
+}
+
+// TestTranslations_KeepEveryArgument: translate in page.js fills in only numbered placeholders, so a bare {} would be
+// shown in place of the address or the error.
+func TestTranslations_KeepEveryArgument(t *testing.T) {
+	words, err := embedded.ReadFile("translations.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, said, _ := strings.Cut(strings.ReplaceAll(string(words), `\'`, "’"), "said: {")
+	pairs := regexp.MustCompile(`'([^']+)':\s+'([^']+)'`).FindAllStringSubmatch(said, -1)
+	if want := len(reason.AllTemplates()); len(pairs) < want {
+		t.Fatalf("found %d translations, want at least %d", len(pairs), want)
+	}
+	for _, p := range pairs {
+		for i := range strings.Count(p[1], "{}") {
+			if want := fmt.Sprintf("{%d}", i); !strings.Contains(p[2], want) {
+				t.Errorf("translation of %q = %q, want %s in it", p[1], p[2], want)
+			}
 		}
 	}
 }
