@@ -34,6 +34,13 @@ func TestSearch_RanksTheRightSectionInTheTopThree(t *testing.T) {
 		"etcdctl":                "Equivalents of etcd commands",
 		"kerb":                   "Kerberos (GSSAPI)",
 		"ssl.crl":                "Certificate revocation",
+
+		// Error messages of ZooKeeper and etcd.
+		"Unable to load database on disk": "The server does not start",
+		"Cannot open channel to":          "No leader or no quorum",
+		"Packet len is out of range":      "Clients are disconnected",
+		"Refusing session request":        "Clients are disconnected",
+		"database space exceeded":         "Out of memory",
 	} {
 		hits, unknown := Search(query)
 		var got []string
