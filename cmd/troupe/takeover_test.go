@@ -54,7 +54,7 @@ func TestTakeover_CtrlCDuringElectionPrintsMigrationState(t *testing.T) {
 	asked.Close()
 	l.Close()
 	err = cmd.Wait()
-	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(said.String(), "still in progress: the old ensemble has handed over") {
+	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(said.String(), "still at work: the old ensemble has handed over") {
 		t.Errorf("got %v: %s, want exit status 1 and a takeover in progress", err, &said)
 	}
 }

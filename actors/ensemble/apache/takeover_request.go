@@ -45,8 +45,9 @@ type answer struct {
 	FailureReason string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
 }
 
-// ErrTakeoverInProgress reports that a takeover has not finished yet.
-var ErrTakeoverInProgress = errors.New("the takeover is still in progress")
+// ErrTakeoverInProgress reports that a takeover has not finished yet. Scripts match its text, because the exit
+// status is the same as for a failure.
+var ErrTakeoverInProgress = errors.New("the takeover is still at work")
 
 // result converts the answer to the cutover's zxid, or to an error.
 func (a *answer) result() (wire.Zxid, error) {

@@ -58,7 +58,7 @@ func interrupt(t *testing.T, after time.Duration) {
 	}
 	failed, said := cmd.Wait(), string(rest)+errs.String()
 	t.Logf("%s%v", said, failed)
-	if strings.Contains(said, "still in progress") {
+	if strings.Contains(said, "still at work") {
 		said, _ = h.result(0) // the error is ignored: the switch below checks the output
 	}
 	switch {

@@ -207,7 +207,7 @@ func (h *newServers) result(i int) (out string, err error) {
 	h.Helper()
 	wait.Until(h.T, "the takeover ends", func() bool {
 		out, err = h.takeOver(i, "--result")
-		return !strings.Contains(out, "still in progress")
+		return !strings.Contains(out, "still at work")
 	})
 	return out, err
 }
