@@ -218,7 +218,7 @@ func TestLink_RejectsSelfAndNonMembers(t *testing.T) {
 	f := newTestNetwork()
 	a := f.start(t, 1, []wire.ServerID{2}, setup{})
 	f.setAddress(2, a.net.Addr().String())
-	a.log.has(t, "this is server-1, not", "server-2")
+	a.log.has(t, "the peer has reached server-1, but expected", "server-2")
 	unlisted := f.start(t, 7, []wire.ServerID{1}, setup{})
 	unlisted.log.has(t, "server 7 is not in the list of server 1")
 	twin := f.listen(t, 1, []wire.ServerID{2, 3}, setup{})
