@@ -3,7 +3,9 @@ package tlsstore
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"sync"
@@ -71,14 +73,17 @@ func (c *Credentials) Current() KeyMaterial {
 	defer c.mu.Unlock()
 	if now := time.Now(); c.autoReload && now.Sub(c.checked) >= reloadCheckInterval {
 		c.checked = now
-		c.refresh()
+		c.refresh(errors.Is(c.reloadErr, fs.ErrPermission)) // chmod and chown change neither size nor modification time
 	}
 	return c.current
 }
 
-func (c *Credentials) refresh() {
+// refresh reads the files again if they have changed, or if retry is true. A retry that fails again is not reported to
+// onReread, so that the log does not repeat the error every second.
+func (c *Credentials) refresh(retry bool) {
 	states := c.fileStates()
-	if slices.Equal(states, c.states) {
+	changed := !slices.Equal(states, c.states)
+	if !changed && !retry {
 		return
 	}
 	next, err := c.read()
@@ -86,7 +91,9 @@ func (c *Credentials) refresh() {
 		c.current = next
 	}
 	c.states, c.reloadErr = states, err
-	c.onReread(err)
+	if changed || err == nil {
+		c.onReread(err)
+	}
 }
 
 // fileStates returns the states of the files, and the zero state for one that can't be examined.

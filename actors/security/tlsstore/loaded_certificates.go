@@ -35,11 +35,12 @@ func (u *InUse) list() (all []*Credentials) {
 	return all
 }
 
-// Reload rereads all stores whose files have changed, including stores without automatic reloading.
+// Reload rereads all stores whose files have changed or whose last reload failed, including stores without automatic
+// reloading.
 func (u *InUse) Reload() {
 	for _, c := range u.list() {
 		c.mu.Lock()
-		c.refresh()
+		c.refresh(c.reloadErr != nil)
 		c.mu.Unlock()
 	}
 }

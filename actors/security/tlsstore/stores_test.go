@@ -3,6 +3,7 @@ package tlsstore
 import (
 	"crypto/x509"
 	"encoding/pem"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -87,6 +88,34 @@ func TestStore_ReadsAndReloadsKubernetesSecretDirectory(t *testing.T) {
 		leaf, err := x509.ParseCertificate(now.Keys[0].Certificate[0])
 		if err != nil || leaf.Subject.CommonName != name || now.Trust == nil {
 			t.Errorf("the certificate is for %q, want %q: %v", leaf.Subject.CommonName, name, err)
+		}
+	}
+}
+
+// Fixing a file's permissions changes neither its size nor its modification time. Root can read any file, so the test
+// plants the error of the refused reload.
+func TestReload_RetriesStoreAfterItsPermissionsAreFixed(t *testing.T) {
+	for name, automatic := range map[string]bool{"on request": false, "automatically": true} {
+		dir, authority, inUse := t.TempDir(), certtest.NewCA(t, "CA"), new(InUse)
+		renew := func(subject string) {
+			one := authority.Issue(t, certtest.NamedTemplate(subject))
+			certtest.Write(t, dir, map[string][]byte{"tls.key": one.KeyPEM(t), "tls.crt": one.CertificatePEM()})
+		}
+		renew("old")
+		c, err := Open(Store{Path: dir, InUse: inUse}, Store{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var reported []error
+		c.Register("clients", automatic, func(err error) { reported = append(reported, err) })
+		renew("new")
+		c.states, c.reloadErr = c.fileStates(), fs.ErrPermission
+		if c.ForceReloadCheck(); !automatic {
+			inUse.Reload()
+		}
+		all, refused := inUse.LoadedCertificates()
+		if got := all[0].Subject.CommonName; got != "new" || refused != nil || len(reported) != 1 || reported[0] != nil {
+			t.Errorf("%s: got certificate %q, error %v, reports %v; want the new certificate and one reported success", name, got, refused, reported)
 		}
 	}
 }
