@@ -23,7 +23,8 @@ func RedactedText(path string) (string, error) {
 }
 
 // isSecret reports whether a key's value is a secret; the path of a secret file is not. The purpose of an unknown or
-// ignored key is not known, so its value is also hidden if it looks like a password or token.
+// ignored key is not known, so its value is also hidden if it looks like a password or token, or if the key is a
+// misspelling of a secret's key.
 func isSecret(key, value string) bool {
 	name := strings.ToLower(key)
 	if strings.HasSuffix(name, "file") || strings.HasSuffix(name, "path") {
@@ -33,7 +34,8 @@ func isSecret(key, value string) bool {
 		return mentionsSecret(name)
 	}
 	return mentions(name, "pass", "pwd", "token", "credential", "auth", "private", "apikey", "api.key", "api_key", "accesskey", "access.key", "digest", "signature", "jwt", "bearer") ||
-		endsInKey.MatchString(key) || assignsSecret.MatchString(value) || looksSecret(value)
+		endsInKey.MatchString(key) || assignsSecret.MatchString(value) || looksSecret(value) ||
+		mentionsSecret(keysByName().suggest(keyName(key)))
 }
 
 var (

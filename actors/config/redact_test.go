@@ -37,8 +37,8 @@ func TestRedactedText_HidesSecrets(t *testing.T) {
 	}
 }
 
-// TestRedactedText_HidesSecretsOfUnknownKeys covers secrets that are embedded in a value, have an abbreviated key, or
-// are commented out.
+// TestRedactedText_HidesSecretsOfUnknownKeys covers secrets that are embedded in a value, have an abbreviated or
+// misspelled key, or are commented out.
 func TestRedactedText_HidesSecretsOfUnknownKeys(t *testing.T) {
 	const open = "# the port, as in clientPort=2181\n#maxClientCnxns=60\n#authProvider.1=x\nmy.keyStoreType=JKS\nmy.monkey=x\nssl.keyStore.passwordPath=/secret/p\n"
 	shown, err := RedactedText(write(t, map[string]string{"zoo.cfg": open + `sasl.jaas.config=PlainLoginModule required username="a" password="hunter2";
@@ -47,6 +47,8 @@ my.url=https://example.com/hook?token=hunter2
 encryption.key=hunter2
 licenseKey=hunter2
 my.jwt=hunter2.a.b
+ssl.keyStore.pasword=hunter2
+quorumSecert=hunter2
 #my.token=hunter2
  ! backup.pwd = hunter2
 `}) + "/zoo.cfg")
