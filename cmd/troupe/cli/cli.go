@@ -194,8 +194,8 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 	} else {
 		err = sh.script(ctx, in)
 	}
-	if end := sh.disconnect(context.WithoutCancel(ctx)); end != nil && err == nil {
-		err = fmt.Errorf("cannot close the session: %w", end)
+	if end := sh.disconnect(context.WithoutCancel(ctx)); err == nil {
+		sh.warnUnclosed(end)
 	}
 	if errors.Is(err, errNoServer) {
 		return ErrFailed

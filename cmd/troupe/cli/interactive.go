@@ -26,7 +26,8 @@ func runTerminal(ctx context.Context, s settings, in, out *os.File) error {
 	}
 	err = sh.loop(ctx, t)
 	sh.printEvents.Store(false)
-	return errors.Join(err, sh.disconnect(context.WithoutCancel(ctx)))
+	sh.warnUnclosed(sh.disconnect(context.WithoutCancel(ctx)))
+	return err
 }
 
 // loop reads and executes lines until quit or Ctrl-D.

@@ -90,9 +90,7 @@ func (s *shell) connect(ctx context.Context, server string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.disconnect(ctx); err != nil {
-		s.out.printError("cannot close the session: " + err.Error())
-	}
+	s.warnUnclosed(s.disconnect(ctx))
 	s.server, s.chroot, s.authenticated, s.hasWatch = server, chroot, false, false
 	s.state.Store(int32(client.Connecting))
 	s.session, err = client.Open(client.Options{Servers: servers, Chroot: chroot, SessionTimeout: s.timeout,
@@ -110,6 +108,14 @@ func (s *shell) disconnect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	return session.Close(ctx)
+}
+
+// warnUnclosed prints the error of closing a session, if any. It is only a warning: the commands' results stand, and a
+// failing exit status would make a script repeat a write that has succeeded.
+func (s *shell) warnUnclosed(err error) {
+	if err != nil {
+		s.out.printError("warning: cannot close the session, so its ephemeral znodes may remain until it expires: " + oneLine(err))
+	}
 }
 
 // prompt returns a function that returns the prompt, with the session's current state.

@@ -88,6 +88,16 @@ func TestShell_SeparatesStdoutStderrAndStatus(t *testing.T) {
 	}
 }
 
+func TestShell_FailureToCloseTheSessionIsOnlyAWarning(t *testing.T) {
+	server := startSmallServer(t)
+	server.dropsClose.Store(true)
+	var out, errs bytes.Buffer
+	err := run(t.Context(), settings{server: server.Addr().String(), timeout: 30 * time.Second}, []string{"create", "/x"}, strings.NewReader(""), &out, &errs)
+	if err != nil || out.String() != "Created /x\n" || !strings.HasPrefix(errs.String(), "warning: cannot close the session") {
+		t.Errorf("got stdout %q, stderr %q, error %v; want the result, a warning and no error", out.String(), errs.String(), err)
+	}
+}
+
 // runWithoutServer runs a shell that cannot connect, and returns its output. It doubles the timeout until the error
 // contains the given text, which shows that a connection attempt has finished in time.
 func runWithoutServer(t *testing.T, server, text, input string, args ...string) (printed, complaints string) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -110,6 +111,8 @@ type smallServer struct {
 	net.Listener
 	mu   sync.Mutex
 	conn net.Conn
+
+	dropsClose atomic.Bool // close the connection instead of answering closeSession
 }
 
 func startSmallServer(t *testing.T) *smallServer {
@@ -152,6 +155,9 @@ func (s *smallServer) serve(conn net.Conn) error {
 	var e wire.Encoder
 	d := wire.NewDecoder(frame[4:])
 	xid, op := wire.Xid(d.Int32()), wire.OpCode(d.Int32())
+	if op == wire.OpCloseSession && s.dropsClose.Load() {
+		return net.ErrClosed
+	}
 	if xid == 0 { // a connect request, which begins with the protocol version 0
 		e.ConnectResponseFrame(&wire.ConnectResponse{Timeout: 30000, Session: 1, Password: make([]byte, 16), HasReadOnly: true})
 	} else {
