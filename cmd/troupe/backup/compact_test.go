@@ -2,13 +2,17 @@ package backup
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"troupe/cmd/troupe/backup/s3"
 	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -116,6 +120,37 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		case want != "" && (len(r.DamagedFiles) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.RestorableRanges[0].To.Zxid != 9):
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
 		}
+	}
+}
+
+// openHook is a storage that calls a function before it opens a file.
+type openHook struct {
+	storage
+	before func()
+}
+
+func (h openHook) open(name string) (io.ReadCloser, error) {
+	h.before()
+	return h.storage.open(name)
+}
+
+func TestVerify_FileRemovedByConcurrentRetentionIsNotDamage(t *testing.T) {
+	path, m := sampleBackup(t)
+	dir := directory(path)
+	prune := sync.OnceFunc(func() {
+		m.Logs = nil
+		if err := errors.Join(m.store(dir), m.clear(dir)); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if r, err := (&Store{storage: openHook{dir, prune}}).Verify(); err != nil || len(r.DamagedFiles) > 0 {
+		t.Errorf("got %+v, %v, want no damage", r, err)
+	}
+}
+
+func TestOpen_RefusesS3URLWithOneSlash(t *testing.T) {
+	if _, err := Open(t.Context(), "s3:/bucket/prefix", s3.Options{}); err == nil || !strings.Contains(err.Error(), "two slashes") {
+		t.Errorf("got %v, want an error that asks for two slashes", err)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"math"
 	"regexp"
+	"strings"
 
 	"troupe/cmd/troupe/backup/s3"
 	"troupe/cmd/troupe/progress"
@@ -54,6 +55,9 @@ var urlScheme = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*://`)
 // Store's later S3 requests.
 func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 	if !IsURL(location) {
+		if strings.HasPrefix(strings.ToLower(location), "s3:/") { // as a directory, it would silently keep the backup on this machine
+			return nil, errors.New("invalid S3 URL: want s3://BUCKET/PREFIX, with two slashes")
+		}
 		return &Store{storage: directory(location)}, nil
 	}
 	if !s3.IsURL(location) {

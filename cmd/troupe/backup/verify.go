@@ -141,10 +141,30 @@ func (m *Manifest) whyGap(after, before Zxid, bad damage) string {
 // Verify rebuilds every state of a backup from its files, and compares the tree with the digests that the servers reported.
 // Damage is part of the report; an error means that the backup could not be examined.
 func (s *Store) Verify() (*Report, error) {
-	m, bad, err := s.survey()
-	if err != nil {
-		return nil, err
+	const maxAttempts = 5
+	for attempt := 1; ; attempt++ {
+		m, bad, err := s.survey()
+		if err != nil {
+			return nil, err
+		}
+		if r, err := s.verify(m, bad); err != nil || attempt == maxAttempts || !bad.outdated(s) {
+			return r, err
+		}
 	}
+}
+
+// outdated reports whether the current manifest no longer lists one of the files. That happens when a concurrent
+// backup's retention removes a file during the replay, which is not damage.
+func (d damage) outdated(dir storage) bool {
+	if len(d) == 0 {
+		return false
+	}
+	now, err := read(dir)
+	return err == nil && len(slices.DeleteFunc(now.files(), func(p *FileEntry) bool { return d[p.File] == "" })) < len(d)
+}
+
+// verify replays the files of one manifest, and adds the damaged ones to bad.
+func (s *Store) verify(m *Manifest, bad damage) (*Report, error) {
 	s.Progress.Start("Verifying", m.bytes(0, m.Zxid), progress.UnitBytes)
 	defer s.Progress.Stop()
 	v := &verifier{dir: s, bad: bad}

@@ -63,6 +63,23 @@ func TestExportFormat_SampleRoundTrips(t *testing.T) {
 	}
 }
 
+func TestExport_SequentialNamesDoNotRepeatWhenImportSkipsAChild(t *testing.T) {
+	ctx, c := t.Context(), connect(t, server(t))
+	must(c.conn.Create(ctx, "/queue", nil, wire.OpenACL, wire.ModePersistent))
+	must(c.conn.Create(ctx, "/queue/n-0000000000", nil, wire.OpenACL, wire.ModeEphemeral))
+	must(c.conn.Create(ctx, "/queue/n-0000000001", nil, wire.OpenACL, wire.ModePersistent))
+	var out bytes.Buffer
+	w := NewWriter(&out)
+	if err := errors.Join(c.Walk(ctx, "/queue", nil, func(n Node, s wire.Stat) error { return w.Write(n, s.NumChildren) }), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	nodes := must(ParseExport(bytes.ReplaceAll(out.Bytes(), []byte("/queue"), []byte("/copy"))))
+	apply(t, c, nodes, Options{ExactSequenceCounters: true})
+	if got := walk(t, c, "/copy")[0].NextSequence; got != 2 {
+		t.Errorf("next sequence number = %d, want 2, after importing\n%s", got, &out)
+	}
+}
+
 func TestRead_ErrorHasLineNumber(t *testing.T) {
 	const good = "/a:\n  acl: world:anyone:r\n"
 	for text, want := range map[string]string{

@@ -26,6 +26,8 @@ type Node struct {
 	// Version and Aversion are the lowest data and ACL versions that the copied znode may have. NextSequence is the
 	// lowest number of its next sequential child.
 	Version, Aversion, NextSequence int32
+	// HasSequentialChild means that Conn.Walk has found a child whose name ends like that of a sequential znode.
+	HasSequentialChild bool
 	// Czxid, unless 0, is the czxid of the original znode. If that znode still exists on the server, its counters are
 	// not raised.
 	Czxid wire.Zxid

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"troupe/wire"
 )
@@ -109,6 +110,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			e.Kind, e.TTL = body.Kind, body.TTL
 		case *wire.NamesReply:
 			slices.Sort(body.Names)
+			e.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
 			for _, name := range body.Names {
 				if path := ChildPath(e.Path, name); !c.reserved(path) && (skip == nil || !skip(path)) {
 					e.children = append(e.children, &entry{Node: Node{Path: path}})
@@ -121,4 +123,9 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 		}
 	}
 	return nil
+}
+
+// hasSequenceSuffix reports whether a name ends with ten digits, as that of a sequential znode does.
+func hasSequenceSuffix(name string) bool {
+	return len(name)-len(strings.TrimRight(name, "0123456789")) >= 10
 }

@@ -59,7 +59,9 @@ func (w *Writer) Write(n Node, children int32) error {
 			fmt.Fprintf(w.out, "    - %s\n", scalar(formatACL(a)))
 		}
 	}
-	if n.NextSequence > children { // write the sequence counter only if creating the children would not restore it
+	// Creating the children restores a counter that equals their number. But an import skips ephemerals, and a person
+	// may remove children from the file; a lower counter would then repeat the names of sequential children.
+	if n.NextSequence > children || n.NextSequence > 0 && n.HasSequentialChild {
 		fmt.Fprintf(w.out, "  sequence: %d\n", n.NextSequence)
 	}
 	if w.IncludeVersions && n.Version > 0 {
