@@ -124,6 +124,9 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := checkDirs(cfg); err != nil {
 		return err
 	}
+	if err := checkWritable(cfg, unix.Access); err != nil {
+		return err
+	}
 	if backup.RestoreActivationPending(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
@@ -252,6 +255,9 @@ func usable(key, dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) {
+			if target, err := os.Readlink(at); err == nil {
+				return fmt.Errorf("%s=%s: %s is a symbolic link to %s, which does not exist; mount its volume, or create the directory", key, dir, at, target)
+			}
 			continue
 		}
 		if err == nil && !info.IsDir() {

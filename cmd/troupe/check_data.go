@@ -1,13 +1,19 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"troupe/actors/admission"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
+	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 )
@@ -51,6 +57,24 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		return err
 	}
 	return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
+}
+
+// checkWritable returns an error if this user may not write an existing file or directory that every start writes, as
+// after a start by root. Recovery on a read-only view cannot notice that. The callback is access(2).
+func checkWritable(cfg *config.Config, access func(path string, mode uint32) error) error {
+	paths := []string{daemon.PidFilePath(cfg.DataDir)}
+	if d, err := persistence.LocateActiveDirs(cfg.DataDir, cfg.DataLogDir, persistence.Options{}); err == nil { // checkData reports the error
+		paths = append(paths, d.Log, filepath.Join(d.Log, "LOCK"), d.Snapshot, filepath.Join(d.Snapshot, "LOCK"))
+	}
+	if cfg.ForceSync {
+		paths = append(paths, filepath.Join(cfg.LogDir(), "high-watermark"))
+	}
+	for _, path := range paths {
+		if err := access(path, unix.W_OK); errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EROFS) {
+			return &fs.PathError{Op: "write to", Path: path, Err: err}
+		}
+	}
+	return nil
 }
 
 // checkSpace checks that each data directory has enough free space for a start. The map argument has the bytes that the

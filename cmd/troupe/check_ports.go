@@ -25,6 +25,8 @@ type listenAddress struct {
 	optional bool // the server starts even if it cannot listen here
 }
 
+const quorumPortName = "the quorum port (Keeper: the Raft port)"
+
 // listenAddresses returns the addresses that the server listens on, in the order in which it opens them.
 func listenAddresses(cfg *config.Config) (all []listenAddress) {
 	add := func(on bool, a listenAddress) {
@@ -36,7 +38,7 @@ func listenAddresses(cfg *config.Config) (all []listenAddress) {
 		for address := range strings.SplitSeq(cfg.BindAddress(), "|") {
 			host, digits, _ := net.SplitHostPort(address) // the configuration has been validated
 			port, _ := strconv.Atoi(digits)
-			add(true, listenAddress{name: "the quorum port (Keeper: the Raft port)", host: host, port: port})
+			add(true, listenAddress{name: quorumPortName, host: host, port: port})
 		}
 	}
 	add(!cfg.Secure.Only, listenAddress{name: "clientPort", host: cfg.ClientAddress, port: cfg.ClientPort})
@@ -62,7 +64,10 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 		certain := true
 		if j := slices.IndexFunc(all[:i], a.clashes); j >= 0 {
 			problem = fmt.Sprintf("%s and %s are both %d: change one of them", all[j].name, a.name, a.port)
-		} else if !a.optional && inUse(ctx, a) {
+		} else if err := tryListen(ctx, a); isUnbindable(cfg, a, err) {
+			// Only warn, because the server may run on another machine, or with more privileges, than this check.
+			certain, problem = false, fmt.Sprintf("%s: %v, so the server would not start on this machine as this user", a.name, err)
+		} else if errors.Is(err, syscall.EADDRINUSE) {
 			who := ports.DescribeListener(a.port)
 			if running && (who == "" || strings.HasPrefix(who, fmt.Sprintf("process %d ", own))) {
 				continue
@@ -85,14 +90,23 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 	return nil
 }
 
-// inUse reports whether another socket is bound to the address. It binds the port only briefly, and a server that
-// starts at the same moment waits for the port.
-func inUse(ctx context.Context, a listenAddress) bool {
+// isUnbindable reports whether a listen error means that the port is privileged, or that this machine lacks the
+// address. It ignores a missing quorum address of a static ensemble, which package connectivity reports.
+func isUnbindable(cfg *config.Config, a listenAddress, err error) bool {
+	return errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EADDRNOTAVAIL) && (a.name != quorumPortName || cfg.Gather.Enabled())
+}
+
+// tryListen returns the error of listening at the address, or nil if the address is optional. It binds the port only
+// briefly, and a server that starts at the same moment waits for the port.
+func tryListen(ctx context.Context, a listenAddress) error {
+	if a.optional {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(a.host, strconv.Itoa(a.port)))
 	if err == nil {
 		_ = l.Close() // the listener has accepted no connection
 	}
-	return errors.Is(err, syscall.EADDRINUSE)
+	return err
 }

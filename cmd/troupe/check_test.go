@@ -1,10 +1,17 @@
 package main
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/config"
+	"troupe/persistence"
 )
 
 func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
@@ -57,6 +64,56 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, "new")); err == nil {
 		t.Error("'troupe check' created a data directory, want no change")
+	}
+}
+
+func TestCheck_RefusesDataDirBehindDanglingLink(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), link))
+	for _, dir := range []string{link, filepath.Join(link, "data")} {
+		status, _, errs := do("check", write(t, "dataDir="+dir, "clientPort=2181"))
+		if want := link + " is a symbolic link"; status != 1 || !strings.Contains(errs, want) {
+			t.Errorf("%s: got status %d, errors %q; want status 1 and %q", dir, status, errs, want)
+		}
+	}
+}
+
+func TestCheck_RefusesDataFilesThatThisUserCannotWrite(t *testing.T) {
+	dir := t.TempDir()
+	cfg := &config.Config{DataDir: dir, DataLogDir: dir, ForceSync: true}
+	state, log, _, err := persistence.Open(dir, dir, persistence.Options{})
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(log.Close(), state.Close()))
+	require.NoError(t, checkWritable(cfg, syscall.Access))
+	for _, name := range []string{"log", "log/LOCK", "state", "state/LOCK", "high-watermark"} {
+		denied := filepath.Join(cfg.StateDir(), name)
+		err := checkWritable(cfg, func(path string, mode uint32) error { // file modes cannot deny root anything
+			if err := syscall.Access(path, mode); err != nil || path != denied {
+				return err
+			}
+			return syscall.EACCES
+		})
+		if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), denied) {
+			t.Errorf("got %v, want a permission error for %s", err, denied)
+		}
+	}
+}
+
+func TestCheck_WarnsOfAddressThatCannotBeBound(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		err  error
+		want bool
+	}{
+		{"clientPort", syscall.EADDRNOTAVAIL, true},
+		{"clientPort", syscall.EACCES, true},
+		{"clientPort", syscall.EADDRINUSE, false},
+		{quorumPortName, syscall.EACCES, true},
+		{quorumPortName, syscall.EADDRNOTAVAIL, false},
+	} {
+		if got := isUnbindable(new(config.Config), listenAddress{name: c.name}, c.err); got != c.want {
+			t.Errorf("isUnbindable(%s, %v) = %t, want %t", c.name, c.err, got, c.want)
+		}
 	}
 }
 
