@@ -119,7 +119,7 @@ func (c *Controller) PathSamplingInterval() int { return int(c.paths.skip.Load()
 
 // RecordPath records a sampled request that stands for stride requests.
 func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Duration) {
-	if !wire.ValidPath(path) {
+	if !wire.ValidKeeperPath(path) {
 		path = "/"
 	}
 	c.mu.Lock()

@@ -62,3 +62,20 @@ func TestKeeperFile_SizesMayHaveSuffixes(t *testing.T) {
 		t.Errorf("got %d and %d, %s; want %d and 75000", c.JuteMaxBuffer, c.SnapCount, refused, 2<<20)
 	}
 }
+
+// An empty section sets nothing, so a reload must not ask for a restart when one gains its first key or loses its last.
+func TestReadFileSettings_OmitsEmptyKeeperSections(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "k.xml")
+	if err := os.WriteFile(path, []byte(keeperXML("<troupe/>", "<coordination_settings/><feature_flags/>", "")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	all, err := ReadFileSettings(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range all {
+		if s.Text == "" {
+			t.Errorf("got the empty section %s as a setting, want it omitted", s.Key)
+		}
+	}
+}

@@ -4,7 +4,7 @@ import "fmt"
 
 func (w *Handler) conf(a *answer) {
 	h := w.Host()
-	a.WriteString(w.ActiveConfig().ConfCommandOutput(h.DataDirSize, h.LogDirSize))
+	a.WriteString(w.ReportedConfig().ConfCommandOutput(h.DataDirSize, h.LogDirSize))
 }
 
 func (w *Handler) dirs(a *answer) {

@@ -9,7 +9,7 @@ import (
 )
 
 func (s *commandService) configuration(_ *query, o *object) {
-	c := s.o.Info.Config
+	c := s.o.Info.ReportedConfig()
 	o.put("client_port", c.ClientPort)
 	o.put("data_dir", c.StateDir())
 	o.put("data_log_dir", c.LogDir())

@@ -114,7 +114,7 @@ func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admi
 	}
 	rules, table, hidden := s.rules(q.tree, ""), admission.PathUsageTable{}, admission.PathUsage{Path: hiddenPaths}
 	for _, u := range rows {
-		if rules.CanSeePath(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.HasPrivateZnodes) {
+		if rules.CanSeePath(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidKeeperPath(u.Path) || !q.tree.HasPrivateZnodes) {
 			table.Add(u)
 		} else {
 			hidden.Add(u)

@@ -37,9 +37,9 @@ type ServerInfo struct {
 	Now       func() time.Time
 	// CredentialStatus is the state of certificates and reloads; nil if no reloader runs.
 	CredentialStatus atomic.Pointer[CredentialStatus]
-	server           atomic.Pointer[ServerControl]          // nil until the server has started
-	denies           atomic.Pointer[func(word string) bool] // the reloaded four_letter_word_allow_list; nil until the first reload
-	words            atomic.Pointer[map[string]bool]        // the reloaded whitelist; nil until the first reload
+	server           atomic.Pointer[ServerControl]   // nil until the server has started
+	reloaded         atomic.Pointer[config.Config]   // the configuration as last reloaded; nil until the first reload
+	words            atomic.Pointer[map[string]bool] // the reloaded whitelist; nil until the first reload
 }
 
 // ServerControl is the part of actors.Server that four-letter words use. Its methods never block.
@@ -104,15 +104,24 @@ func (f *ServerInfo) ActiveConfig() *config.Config {
 // SetWhitelist replaces the whitelist of four-letter words.
 func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.words.Store(&words) }
 
-// SetKeeperAllowList replaces the function by which DeniedByKeeperAllowList checks four-letter words, after a configuration
-// reload.
-func (f *ServerInfo) SetKeeperAllowList(denies func(word string) bool) { f.denies.Store(&denies) }
+// SetReloadedConfig records the configuration that a reload has read. Only its reloadable settings are used.
+func (f *ServerInfo) SetReloadedConfig(c config.Config) { f.reloaded.Store(&c) }
+
+// ReportedConfig returns the configuration that the conf commands print: ActiveConfig, with the current values of the
+// reloadable settings in their output.
+func (f *ServerInfo) ReportedConfig() config.Config {
+	c := *f.ActiveConfig()
+	if r := f.reloaded.Load(); r != nil {
+		c.MaxClientCnxns, c.Keeper.AllowList = r.MaxClientCnxns, r.Keeper.AllowList
+	}
+	return c
+}
 
 // DeniedByKeeperAllowList reports whether a four-letter word is missing from ClickHouse Keeper's four_letter_word_allow_list, as
 // of the last configuration reload.
 func (f *ServerInfo) DeniedByKeeperAllowList(word string) bool {
-	if denies := f.denies.Load(); denies != nil {
-		return (*denies)(word)
+	if r := f.reloaded.Load(); r != nil {
+		return r.KeeperDeniesCommand(word)
 	}
 	return f.Config.KeeperDeniesCommand(word)
 }

@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"crypto/tls"
 	"strings"
 
 	"troupe/actors/security/tlsserver"
@@ -38,19 +39,16 @@ func (t *translator) certificates() {
 	names := t.get(openSSL + "extendedVerification")
 	checksNames := t.boolean(names, false)
 	if clients {
-		mode := t.get(openSSL + "verificationMode")
-		auth, known := map[string]string{"none": "none", "relaxed": "want", "once": "want", "strict": "need"}[strings.ToLower(mode.or("relaxed"))]
-		if !known {
-			t.bad(t.entry(mode), "want none, relaxed, once or strict")
-			auth = "none"
-		}
+		auth, mode := t.clientAuth()
 		t.put("ssl.clientAuth", auth, mode)
 		t.stores("ssl.", t.get(openSSL+"caConfig"), auth == "need")
 		t.put("client.certReload", "true", mode)
-		t.protocols()
 		if checksNames {
 			t.put("ssl.clientHostnameVerification", "true", names)
 		}
+	}
+	if clients || t.Settings.HTTPS != nil {
+		t.protocols(clients)
 	}
 	if servers {
 		t.put("sslQuorum", "true", raft)
@@ -60,6 +58,21 @@ func (t *translator) certificates() {
 			t.put("ssl.quorum.hostnameVerification", "false", names)
 		}
 	}
+}
+
+// clientAuth returns the value of ssl.clientAuth for Keeper's verificationMode, and that setting. It reports an invalid
+// mode on the first call only.
+func (t *translator) clientAuth() (auth string, mode setting) {
+	mode = t.get(openSSL + "verificationMode")
+	auth, known := map[string]string{"none": "none", "relaxed": "want", "once": "want", "strict": "need"}[strings.ToLower(mode.or("relaxed"))]
+	if known {
+		return auth, mode
+	}
+	if !t.RejectedKeys[mode.path] {
+		t.bad(t.entry(mode), "want none, relaxed, once or strict")
+	}
+	t.RejectedKeys[mode.path] = true
+	return "none", mode
 }
 
 // raftCAs returns the caConfig setting by which peers' certificates are verified. Keeper uses openSSL.client
@@ -99,7 +112,7 @@ func (t *translator) httpsControl() {
 		h.KeyStore.KeyPath = key.Text
 	}
 	t.HTTPSCertificateEntry = t.entry(own)
-	if mode := t.get(openSSL + "verificationMode"); strings.EqualFold(mode.or(""), "strict") {
+	if auth, mode := t.clientAuth(); auth == "need" {
 		h.NeedCert, h.TrustStore.Path = true, t.get(openSSL+"caConfig").or("")
 		if h.TrustStore.Path == "" {
 			t.bad(t.entry(mode), "clients of http_control.secure_port must present a certificate, so "+openSSL+"caConfig must name the CAs")
@@ -140,20 +153,27 @@ func (t *translator) keyFile() {
 	}
 }
 
-// protocols translates Keeper's disabled TLS versions into ssl.enabledProtocols. Versions before 1.2 are never enabled.
-func (t *translator) protocols() {
+// protocols applies Keeper's disabled TLS versions to the HTTPS port and, if there is one, to the TLS client port.
+// Versions before 1.2 are never enabled.
+func (t *translator) protocols(hasClientPort bool) {
 	disabled, newest := t.get(openSSL+"disableProtocols"), t.get(openSSL+"requireTLSv1_3")
 	list := strings.ToLower(disabled.or(""))
 	var allowed []string
+	var versions []uint16
 	if !t.boolean(newest, false) && !strings.Contains(list, "tlsv1_2") {
-		allowed = append(allowed, "TLSv1.2")
+		allowed, versions = append(allowed, "TLSv1.2"), append(versions, tls.VersionTLS12)
 	}
 	if !strings.Contains(list, "tlsv1_3") {
-		allowed = append(allowed, "TLSv1.3")
+		allowed, versions = append(allowed, "TLSv1.3"), append(versions, tls.VersionTLS13)
 	}
 	if len(allowed) == 0 {
 		t.bad(t.entry(disabled), "all secure TLS versions are disabled")
 		return
 	}
-	t.put("ssl.enabledProtocols", strings.Join(allowed, ","), disabled)
+	if hasClientPort {
+		t.put("ssl.enabledProtocols", strings.Join(allowed, ","), disabled)
+	}
+	if h := t.Settings.HTTPS; h != nil {
+		h.Protocols = [2]uint16{versions[0], versions[len(versions)-1]}
+	}
 }

@@ -191,12 +191,12 @@ func (t *translator) troupeKeys(s setting) {
 	}
 }
 
-// listValues records all leaf elements below parent in the Translation.
+// listValues records all leaf elements below parent in the Translation. An empty section is not a leaf: it sets nothing.
 func (t *translator) listValues(parent setting) {
 	for _, c := range parent.Children {
 		if s := parent.child(c, c.Name); len(c.Children) > 0 {
 			t.listValues(s)
-		} else {
+		} else if s.path != "troupe" && !slices.Contains(sections, genericPath(s.path)) {
 			t.LeafElements = append(t.LeafElements, Value{s.path, c.Text, t.read[c]})
 		}
 	}

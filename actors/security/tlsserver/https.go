@@ -2,6 +2,7 @@ package tlsserver
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -36,7 +37,7 @@ type AdminTLS struct {
 // same ones here.
 func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, error) {
 	s := Settings{KeyStore: h.KeyStore, TrustStore: h.TrustStore, Reload: h.Reload, ClientAuth: tls.NoClientCert, DetectTimeout: httpsDetectTimeout,
-		Protocols: [2]uint16{tls.VersionTLS12, tls.VersionTLS13}}
+		Protocols: cmp.Or(h.Protocols, [2]uint16{tls.VersionTLS12, tls.VersionTLS13})}
 	if h.NeedCert {
 		s.ClientAuth = tls.RequireAndVerifyClientCert
 	}

@@ -49,6 +49,8 @@ type HTTPS struct {
 	NeedCert             bool // clients have to show a certificate that the trust store knows
 	KeyStore, TrustStore tlsstore.Store
 	Reload               bool // read the stores again when their files have changed
+	// Protocols has the lowest and the highest accepted TLS version. The zero value accepts TLS 1.2 and 1.3.
+	Protocols [2]uint16
 }
 
 // AltName selects the subject alternative name that identifies a client in ACLs.

@@ -114,7 +114,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	f := r.facts
 	next.CopyRuntimeState(&r.active, f.ActiveConfig().List())
 	f.SetWhitelist(next.FourLetterWords)
-	f.SetKeeperAllowList(next.KeeperDeniesCommand)
+	f.SetReloadedConfig(next)
 	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
 	f.Metrics.SlowRequests.MaxLogsPerMinute.Store(int64(next.Admin.Slow.PerMinute))
 	r.slowSync.Store(int64(next.Admin.Slow.Sync))
