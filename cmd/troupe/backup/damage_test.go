@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -206,4 +207,39 @@ func corruptFile(path string) error {
 	}
 	b[len(b)/2] ^= 1
 	return os.WriteFile(path, b, 0o600)
+}
+
+func TestExtractSubtree_TreatsDamageAfterRestorePointAsGap(t *testing.T) {
+	for _, damagedSnapshot := range []bool{false, true} {
+		dir, m := sampleBackup(t)
+		cfg, log := fakeServer(t, true), m.Logs[0].File
+		if damagedSnapshot {
+			if _, err := TakeBackup(t.Context(), cfg, Options{Destination: dir, ForceSnapshot: true}); err != nil {
+				t.Fatal(err)
+			}
+			if err := corruptFile(filepath.Join(dir, "version-2/snapshot.c")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := corruptFile(filepath.Join(dir, log)); err != nil {
+			t.Fatal(err)
+		}
+		extract := func(at RecoveryTarget) (*ExtractedSubtree, error) {
+			return (&Store{storage: directory(dir)}).ExtractSubtree(t.Context(), SubtreeSelection{Target: at, Path: "/", RestorePath: "/"}, cfg, Options{})
+		}
+		for _, at := range []RecoveryTarget{{Zxid: 9}, {Time: m.Snapshots[0].Time}} {
+			x, err := extract(at)
+			if err != nil {
+				t.Fatalf("target %+v: got %v, want the subtree", at, err)
+			}
+			if last := x.Nodes[len(x.Nodes)-1]; x.Zxid != 9 || len(x.LogGaps) != 1 || !strings.Contains(x.LogGaps[0], log) || last.Version < gapMargin {
+				t.Errorf("target %+v: got zxid %v, gaps %q, version %d; want 0x9, a gap that names %s, and the margin", at, x.Zxid, x.LogGaps, last.Version, log)
+			}
+		}
+		for _, at := range []RecoveryTarget{{Zxid: 11}, {Time: time.UnixMilli(m.Logs[0].MaxTxnMillis - 1)}} {
+			if _, err := extract(at); !errors.Is(err, errDamaged) {
+				t.Errorf("target %+v in the damaged log: got %v, want an error about the damage", at, err)
+			}
+		}
+	}
 }

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,8 +42,8 @@ type ExtractedSubtree struct {
 	ClockJump              *ClockJump
 	// LogGaps describes the parts of the log after the recovery target that were not available.
 	LogGaps []string
-	// ChangedPaths has the paths that were created or deleted, or whose ACL was set, after
-	// SubtreeSelection.ChangedSince.
+	// ChangedPaths has the paths that were deleted, or whose ACL was set, after SubtreeSelection.ChangedSince.
+	// Creates and data writes are not listed, because a znode's Stat has their zxids.
 	ChangedPaths map[string]bool
 }
 
@@ -54,6 +55,7 @@ type extraction struct {
 	tree    *znode.Tree
 	reached func(next *schema.Record) bool // reports whether a record is after the recovery target
 	index   map[string]int                 // index into Nodes, by source and destination path; nil until capture
+	damage  error                          // why the replay stopped between the recovery target and the end of the backup
 }
 
 // ExtractSubtree reads a subtree from a backup. If cfg is not nil, ExtractSubtree continues with the WAL of cfg's running ensemble,
@@ -77,7 +79,7 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 		return nil, err
 	}
 	unread := errors.New("cannot fetch transactions newer than the backup from the running servers: pass a zoo.cfg, which has the admin server's address")
-	if cfg != nil {
+	if cfg != nil && x.damage == nil { // the servers' log applies only to the tree at the end of the backup
 		s.Progress.Start("Reading the servers' log", 0, "")
 		unread = tail(ctx, s, m, cfg, o, x.step)
 	}
@@ -92,13 +94,16 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, form(x.Time))
 	}
-	if unread != nil {
+	if x.damage != nil {
+		x.gap(nil, fmt.Sprintf("the log after %v could not be read, so --unchanged-since detects only changes to znode data: %v", x.tree.AppliedZxid(), x.damage))
+	} else if unread != nil {
 		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
 	}
 	return &x.ExtractedSubtree, ctx.Err()
 }
 
 // replay loads the latest snapshot at or before the given zxid, and applies all later transactions of the backup to it.
+// Damage after that zxid is no error: the replay continues with the next intact snapshot, or sets x.damage and stops.
 func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 	if base, err := m.base(from); err == nil {
 		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.UnitBytes)
@@ -120,14 +125,23 @@ func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 		if x.index == nil {
 			x.capture()
 		}
-		for i := len(m.Snapshots) - 1; i >= 0 && m.Snapshots[i].Zxid > at; i-- {
-			base = &m.Snapshots[i]
+		for i := 0; i < len(m.Snapshots) && base.Zxid <= at; i++ {
+			next := &m.Snapshots[i]
+			if next.Zxid <= at {
+				continue
+			}
+			switch restorer, err = next.load(s); {
+			case err == nil:
+				base = next
+			case errors.Is(err, errDamaged):
+				harm = cmp.Or(harm, err)
+			default:
+				return err
+			}
 		}
 		if base.Zxid <= at {
-			return harm
-		}
-		if restorer, err = base.load(s); err != nil {
-			return err
+			x.damage = harm
+			return nil
 		}
 		x.tree = restorer.TreeAt(wire.Zxid(base.Zxid))
 		x.gap(x.tree, fmt.Sprintf("the backup has no log between %v and %v", at, base.Zxid))
@@ -152,7 +166,7 @@ func (x *extraction) step(r *schema.Record) error {
 		}
 		raise(&x.Nodes[i], c.Node)
 		if x.ChangedSince != 0 && r.Zxid > x.ChangedSince {
-			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.ChangeDelete || was == nil || was.Aversion != c.Node.Aversion {
+			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.ChangeDelete || was != nil && was.Aversion != c.Node.Aversion {
 				x.ChangedPaths[c.Path] = true
 			}
 		}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -134,9 +135,8 @@ func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later 
 		if since.UnixMilli() > c.until+maxClockSkew.Milliseconds() {
 			break
 		}
-		since = l.Time
 		if l.MaxTxnMillis <= c.until && c.end.zxid == 0 {
-			c.kept = point{l.LastZxid, l.MaxTxnMillis}
+			c.kept, since = point{l.LastZxid, l.MaxTxnMillis}, l.Time
 			continue
 		}
 		err := l.each(dir, wire.Zxid(s.Zxid), func(r *schema.Record) error {
@@ -145,9 +145,13 @@ func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later 
 			}
 			return nil
 		})
+		if errors.Is(err, errDamaged) && since.UnixMilli() >= c.until {
+			break // the file begins after the target time, and is read only to detect clock jumps
+		}
 		if err != nil {
 			return false, err
 		}
+		since = l.Time
 	}
 	return c.finish(since.UnixMilli()), nil
 }

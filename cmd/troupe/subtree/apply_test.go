@@ -228,3 +228,26 @@ func TestApply_WritesTheLargestDataThatAServerAccepts(t *testing.T) {
 		}
 	}
 }
+
+func TestApply_RerunWithUnchangedSinceFillsOnlyItsOwnEmptyZnode(t *testing.T) {
+	ctx, c := t.Context(), connect(t, server(t))
+	var nodes []Node
+	for _, path := range []string{"/emptied", "/ours", "/theirs"} {
+		nodes = append(nodes, Node{Path: path, Data: make([]byte, defaultMaxRequest-100), ACL: wire.OpenACL, Version: 1, Aversion: 1})
+	}
+	apply(t, c, []Node{open("/earlier", "")}, Options{}) // makes the plan's zxid nonzero
+	interrupted := &applier{Plan: must(NewPlan(ctx, c, nodes, Options{}))}
+	for _, s := range interrupted.writes[:2] {
+		create, _ := interrupted.requests(s)
+		must(c.conn.Multi(ctx, create...))
+	}
+	must(c.conn.Do(ctx, &wire.SetData{Path: "/emptied", Version: -1}))
+	must(c.conn.Create(ctx, "/theirs", nil, wire.OpenACL, wire.ModePersistent))
+
+	apply(t, c, nodes, Options{Overwrite: true, UnchangedSince: interrupted.Zxid})
+	for path, want := range map[string]int{"/emptied": 0, "/ours": len(nodes[1].Data), "/theirs": 0} {
+		if got := len(walk(t, c, path)[0].Data); got != want {
+			t.Errorf("%s has %d bytes, want %d", path, got, want)
+		}
+	}
+}

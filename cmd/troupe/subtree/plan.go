@@ -170,10 +170,18 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 
 // protected reports whether a znode must be left alone: a client has written it after Options.UnchangedSince, or
 // Options.SkipPath forbids writing it. A later write that stored the wanted data does not count, because it came from
-// an interrupted run, which may not have set the ACL yet.
+// an interrupted run, which may not have set the ACL yet. Nor does that run's create of a very large znode.
 func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
 	since := p.opts.UnchangedSince
-	return since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since) || p.opts.SkipPath != nil && p.opts.SkipPath(n.Path)
+	written := since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since)
+	return written && !awaitsData(n, live) || p.opts.SkipPath != nil && p.opts.SkipPath(n.Path)
+}
+
+// awaitsData reports whether an interrupted run has created a very large znode empty, and nobody has set its data since.
+// A restore raises the ACL version in the multi that creates the znode, whereas a client's create leaves it at 0.
+func awaitsData(n *Node, live *state) bool {
+	return len(n.Data) > multiMargin && len(live.data) == 0 && live.stat.Mzxid == live.stat.Czxid &&
+		n.Aversion > 0 && live.stat.Aversion > 0 && (sameACL(live.acl, n.ACL) || isStaging(live.acl, n.ACL))
 }
 
 // compare plans the writes for a znode that already exists on the server.
