@@ -221,7 +221,7 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 		}
 	}
 	_, _, problems := load(t, map[string]string{"zoo.cfg": threeServers + lines, "data/myid": "1"})
-	if strings.Count(problems, "no such file") != 2 {
-		t.Errorf("want two errors about missing files, got: %s", problems)
+	if strings.Count(problems, "no such file") != 2 || strings.Contains(problems, "is not set") {
+		t.Errorf("want two errors about missing files, and none about passwords, got: %s", problems)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"troupe/actors/security/keystore"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 )
@@ -99,7 +100,7 @@ func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 	list, err := certificatesOf(s, own)
 	if err != nil {
 		_, given := p.entries[passwordKey]
-		if _, byPath := p.entries[passwordKey+"Path"]; !given && !byPath && !p.isKeeperFile {
+		if _, byPath := p.entries[passwordKey+"Path"]; !given && !byPath && !p.isKeeperFile && keystore.IsPasswordError(err) {
 			err = fmt.Errorf("%w; %s is not set", err, passwordKey)
 		}
 		p.bad(e, err.Error())

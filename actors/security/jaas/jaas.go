@@ -151,7 +151,7 @@ func (p *parser) expand(value string) string {
 		case name == "/":
 			v = "/"
 		case !set:
-			p.failBefore("a value names the system property %q, which is not set", name)
+			p.failBefore("a value refers with ${...} to a system property that is not set; the name is not shown, because it may be part of a password")
 		}
 		b.WriteString(before + v)
 		value = rest

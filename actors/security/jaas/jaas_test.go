@@ -19,6 +19,8 @@ func render(sections map[string]Section) string {
 
 func property(name string) (string, bool) { return "fromprop", name == "pw.prop" }
 
+const unsetProperty = "a value refers with ${...} to a system property that is not set; the name is not shown, because it may be part of a password"
+
 func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
 		{"the manual's form", "Server {\n       org.apache.zookeeper.server.auth.DigestLoginModule required\n" +
@@ -44,7 +46,7 @@ func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 		{"empty", "", ""},
 		{"a section without modules", "Server { };", ""},
 
-		{"unset property", `Server { DigestLoginModule required user_bob="${no.such}"; };`, `line 1: a value names the system property "no.such", which is not set`},
+		{"unset property", `Server { DigestLoginModule required user_bob="${no.such}"; };`, `line 1: ` + unsetProperty},
 		{"unknown flag", `Server { DigestLoginModule must user_a="1"; };`, "line 1: want required, requisite, sufficient or optional after the class"},
 		{"the same section twice", "Server { M required a=1; };\nServer { M required b=2; };", `line 2: the section "Server" is defined twice`},
 		{"commas", `Server { M required user_a="1", user_b="2"; };`, "line 1: JAAS options are separated by spaces, not commas"},
@@ -54,7 +56,7 @@ func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 		{"a word processor's quotes", `Server { M required user_a=“1”; };`, `line 1: “ is not a valid quotation mark in a JAAS file; want "`},
 		{"stray bytes", "# \ufffd\nServer { M required user_a=\"\ufffd\"; };", "line 2: the file is not valid UTF-8; save the file as UTF-8"},
 		{"a zoo.cfg", "tickTime=2000\ndataDir=/var", "line 1: want { after the name of a section, not ="},
-		{"unset property at a line's end", "Server { M required\nuser_a=\"${no.such}\"\n\n;};", `line 2: a value names the system property "no.such", which is not set`},
+		{"unset property at a line's end", "Server { M required\nuser_a=\"${no.such}\"\n\n;};", `line 2: ` + unsetProperty},
 		{"unknown flag at a line's end", "Server {\nM must\nuser_a=1; };", "line 2: want required, requisite, sufficient or optional after the class"},
 		{"no flag", "Server {\nM\n};", "line 2: want required after the class, not }"},
 		{"no =", "Server { M required\nuser_a\nuser_b=1; };", "line 2: want = after the name of an option, not a word or value"},

@@ -12,6 +12,14 @@ import (
 // errPassword is returned for a store that the password does not open.
 var errPassword = errors.New("the password is wrong, or the file is damaged")
 
+// errNoPassword is returned for an encrypted PEM key if the password is empty.
+var errNoPassword = errors.New("the private key is encrypted, and no password is configured for it")
+
+// IsPasswordError reports whether a wrong or missing password may have caused err.
+func IsPasswordError(err error) bool {
+	return errors.Is(err, errPassword) || errors.Is(err, errNoPassword)
+}
+
 // ReadKeys reads the private keys of a store, each with its certificate chain, leaf first.
 func ReadKeys(data []byte, password string) ([]tls.Certificate, error) {
 	var keys []tls.Certificate

@@ -42,7 +42,7 @@ func parseKey(block *pem.Block, password string) (any, error) {
 	case block.Headers["DEK-Info"] != "":
 		return nil, errors.New("the private key is encrypted in OpenSSL's legacy PEM format, which is not supported; convert it with 'openssl pkcs8 -topk8 -in old.pem'")
 	case block.Type == "ENCRYPTED PRIVATE KEY" && password == "":
-		return nil, errors.New("the private key is encrypted, and no password is configured for it")
+		return nil, errNoPassword
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
 		if err != nil && strings.Contains(err.Error(), "unsupported") {
