@@ -73,12 +73,19 @@ func (h dataDirs) inUse() (p generation, named bool, err error) {
 	return p, true, h.checkNamed(p)
 }
 
+// missingLogHint names the causes of a missing log that need no repair. It precedes any advice to accept data loss.
+const missingLogHint = "(was dataLogDir removed from zoo.cfg or changed, and is that disk mounted? Correcting dataLogDir or mounting its disk loses no data)"
+
 // checkNamed checks that a generation's snapshot and log both exist. Opening would silently create a missing one as
 // empty.
 func (h dataDirs) checkNamed(p generation) error {
 	return h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if !found[p] {
-			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active", p.name(kind), h.current()))
+			var hint string
+			if kind == logName && len(found) == 0 {
+				hint = " " + missingLogHint
+			}
+			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active%s", p.name(kind), h.current(), hint))
 		}
 		return nil
 	})
@@ -92,7 +99,7 @@ func (h dataDirs) checkUnnamed() error {
 	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if kind == logName && begun && !found[firstGeneration] {
 			d := h.directories(firstGeneration)
-			return diskerr.NewDamageError(d.Log, diskerr.Corruptf("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
+			return diskerr.NewDamageError(d.Log, diskerr.Corruptf("it is missing, although %s exists %s", d.Snapshot, missingLogHint))
 		}
 		begun = found[firstGeneration]
 		first = first && found[firstGeneration]

@@ -71,6 +71,8 @@ type checkReport struct {
 	Notes       []string `json:"notes"`
 	NotVerified []string `json:"not_verified"`
 
+	unbindable bool // this machine or user cannot listen at an address that the server needs
+
 	out, errs io.Writer // writers for the text output: notes go to out, warnings to errs
 }
 
@@ -93,9 +95,12 @@ func newCheck() *cobra.Command {
 			if len(r.NotVerified) > 0 {
 				fmt.Fprintf(r.out, "Not verified: %s. 'troupe check --full' verifies everything.\n", strings.Join(r.NotVerified, "; "))
 			}
-			if r.Outcome == wouldRepair {
+			switch {
+			case r.unbindable:
+				fmt.Fprintln(r.out, "A server would not start on this machine as this user, because it cannot listen at its address. Nothing else prevents a start.")
+			case r.Outcome == wouldRepair:
 				fmt.Fprintln(r.out, "A server would wait for a healthy quorum, quarantine the damaged files, and copy the data from its peers before it serves.")
-			} else {
+			default:
 				fmt.Fprintln(r.out, "A server would start with it.")
 			}
 			return nil
@@ -148,7 +153,9 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
 	advice := config.LintWarnings(c.path)
 	serverlog.PrintWarnings(r.errs, advice)
-	connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs)
+	if connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs) {
+		r.unbindable = true
+	}
 	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousStatsReset() && !isNew(cfg) && !slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
 		fmt.Fprintln(r.out, "The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.")
 	}

@@ -66,6 +66,7 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 			problem = fmt.Sprintf("%s and %s are both %d: change one of them", all[j].name, a.name, a.port)
 		} else if err := tryListen(ctx, a); isUnbindable(cfg, a, err) {
 			// Only warn, because the server may run on another machine, or with more privileges, than this check.
+			r.unbindable = true
 			certain, problem = false, fmt.Sprintf("%s: %v, so the server would not start on this machine as this user", a.name, err)
 		} else if errors.Is(err, syscall.EADDRINUSE) {
 			who := ports.DescribeListener(a.port)

@@ -7,12 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/persistence/unlocked"
 )
 
 const repairLong = `Repair a server's damaged data files. An ensemble member normally does that by
@@ -79,10 +83,15 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	lostID := cfg.NeedsBootstrap() && persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir) != nil
+	empty := repair.HasPeers(cfg) && !accept && !s.NothingLost
+	if lostServerID(cfg) {
+		if empty, err = mustEmptyWithoutID(cfg, s, accept); err != nil {
+			return err
+		}
+	}
 	var dir, outcome string
 	switch {
-	case lostID, repair.HasPeers(cfg) && !accept && !s.NothingLost:
+	case empty:
 		dir, err = persistence.Quarantine(cfg.DataDir, cfg.DataLogDir, persistence.QuarantineOptions{SelfManaged: cfg.Gather.Enabled(), Now: time.Now()})
 		outcome = "The server is empty now. It copies the data from its leader, and does not vote until it has them."
 	case s.NothingLost:
@@ -100,6 +109,49 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "%s\nThe damaged files are kept in %s.\n", outcome, dir)
 	return nil
+}
+
+// lostServerID reports whether a self-managed server's membership file, which holds its server id, is damaged or missing.
+func lostServerID(cfg *config.Config) bool {
+	if !cfg.NeedsBootstrap() {
+		return false
+	}
+	_, err := metadata.MembershipOf(cfg.DataDir, nil)
+	return err != nil || persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir) != nil
+}
+
+// mustEmptyWithoutID reports whether the repair empties a server that has lost its id, instead of rebuilding its data.
+// Such a server can rejoin an ensemble only as an empty server. It returns an error if that could discard the only copy.
+func mustEmptyWithoutID(cfg *config.Config, s *persistence.SalvagePlan, accept bool) (bool, error) {
+	if s.LastRecoveredZxid == 0 {
+		return true, nil
+	}
+	const rejoin = "If other servers have the data, stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and start it: it joins as a new server"
+	standalone := *cfg
+	standalone.Gather.Names = nil
+	data, err := replica.ReadOfflineData(cfg, unlocked.New().Options(), zerolog.Nop())
+	switch {
+	case errors.Is(err, persistence.ErrDamaged) && accept:
+		return false, nil
+	case errors.Is(err, persistence.ErrDamaged):
+		return false, fmt.Errorf("this server has lost its membership file, and its data are damaged too, so it may have the only copy. Nothing was changed. "+
+			"To rebuild the data up to zxid %v, run '%s'. %s", s.LastRecoveredZxid, repair.RepairCommand(cfg, repair.AcceptDataLossFlag), rejoin)
+	case err != nil:
+		return false, err
+	case replica.CheckStandaloneData(&standalone) == nil:
+		return false, nil // the data belong to no other server, so this server bootstraps again with them
+	}
+	list, _ := data.Tree.Membership() // "" if the initial membership, which had several servers, has never changed
+	members, err := serverlist.Parse(list)
+	if err != nil {
+		return false, err
+	}
+	if len(members.Servers) != 1 && !accept {
+		return true, nil
+	}
+	return false, errors.New("this server has lost its membership file, so a repair would empty it, but it may have the only copy. Nothing was changed. " +
+		"To keep the data, stop all servers, run 'troupe export' with this zoo.cfg and --to DIR, and bootstrap a new ensemble with DIR as dataDir " +
+		"(see Repair without a quorum in 'troupe help reliability'). " + rejoin)
 }
 
 func lostWrites(s *persistence.SalvagePlan) string {

@@ -29,13 +29,17 @@ import (
 const connectivityTimeout = 5 * time.Second
 
 // Check warns about clients and peers that would be refused although the server would start. It resolves host names,
-// and tests TLS handshakes in memory; it connects to no other server.
-func Check(ctx context.Context, path string, cfg *config.Config, lookup func(ctx context.Context, host string) ([]string, error), errs io.Writer) {
+// and tests TLS handshakes in memory; it connects to no other server. It reports whether this machine lacks the address
+// of the server line that myid selects.
+func Check(ctx context.Context, path string, cfg *config.Config, lookup func(ctx context.Context, host string) ([]string, error), errs io.Writer) (foreignAddress bool) {
 	ctx, cancel := context.WithTimeout(ctx, connectivityTimeout)
 	defer cancel()
-	for _, text := range slices.Concat(checkCRLSources(cfg), checkPeerTLS(ctx, cfg), checkClientAuth(ctx, cfg), checkCLITLS(ctx, path, cfg), checkNamesResolve(ctx, cfg, lookup), checkOwnAddress(ctx, cfg, lookup)) {
+	warnings := slices.Concat(checkCRLSources(cfg), checkPeerTLS(ctx, cfg), checkClientAuth(ctx, cfg), checkCLITLS(ctx, path, cfg), checkNamesResolve(ctx, cfg, lookup))
+	foreign := checkOwnAddress(ctx, cfg, lookup)
+	for _, text := range append(warnings, foreign...) {
 		fmt.Fprintf(errs, "warning: %s\n", text)
 	}
+	return len(foreign) > 0
 }
 
 // checkCRLSources warns about certificates whose CRL distribution points use a protocol that the server does not

@@ -109,7 +109,9 @@ func TestCheck_WarnsAboutSwappedMyidFiles(t *testing.T) {
 			cfg.Servers = append(cfg.Servers, serverlist.Server{ID: wire.ServerID(i + 1), Host: host, QuorumPort: 2888, ElectionPort: 3888})
 		}
 		var out strings.Builder
-		Check(t.Context(), "", &cfg, lookup, &out)
+		if got, want := Check(t.Context(), "", &cfg, lookup, &out), c.want != ""; got != want {
+			t.Errorf("server %d: foreign address = %t, want %t", c.self, got, want)
+		}
 		if !strings.Contains(out.String(), c.want) || c.want == "" && out.Len() > 0 {
 			t.Errorf("server %d: got warnings %q, want %q", c.self, out.String(), c.want)
 		}
