@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/client"
@@ -25,6 +26,14 @@ type Credentials struct {
 // TicketSource obtains Kerberos service tickets.
 type TicketSource struct{ *client.Client }
 
+// newTicketSource destroys the client once the TicketSource is unreachable. Otherwise the client's goroutine would renew
+// its ticket forever, and a continuous backup opens a TicketSource at every interval.
+func newTicketSource(cl *client.Client) *TicketSource {
+	t := &TicketSource{cl}
+	runtime.AddCleanup(t, (*client.Client).Destroy, cl)
+	return t
+}
+
 // Open reads krb5.conf and the keytab or ticket cache, and returns a TicketSource. It does not contact the KDC yet.
 func (c Credentials) Open() (*TicketSource, error) {
 	conf, err := config.Load(c.Krb5ConfPath)
@@ -41,7 +50,7 @@ func (c Credentials) Open() (*TicketSource, error) {
 		if !given {
 			realm = conf.LibDefaults.DefaultRealm
 		}
-		return &TicketSource{client.NewWithKeytab(name, realm, keys, conf, client.DisablePAFXFAST(true))}, nil
+		return newTicketSource(client.NewWithKeytab(name, realm, keys, conf, client.DisablePAFXFAST(true))), nil
 	}
 	path := c.TicketCachePath
 	if path == "" {
@@ -58,11 +67,12 @@ func (c Credentials) Open() (*TicketSource, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ticket cache %s: %w", path, err)
 	}
-	return &TicketSource{cl}, nil
+	return newTicketSource(cl), nil
 }
 
 // NewSASLClient starts authenticating to a service principal, such as zookeeper/host.
 func (t *TicketSource) NewSASLClient(service string) (sasl.Client, error) {
+	defer runtime.KeepAlive(t) // the client must not be destroyed while it is in use
 	service, _, _ = strings.Cut(service, "@")
 	ticket, key, err := t.GetServiceTicket(service)
 	if err != nil {
