@@ -50,12 +50,11 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	}
 	f.options.Continuous = true
 	c.Run(ctx, f.options.Store, func(ctx context.Context) (*backup.Result, error) {
-		if len(f.login.Credentials) == 0 { // reread credential files, which may be rotated, but do not prompt again
-			if id, err = f.login.Resolve(io.Discard); err != nil {
-				return nil, err
-			}
+		current, err := f.login.Reload(id)
+		if err != nil {
+			return nil, err
 		}
-		done, err := f.take(ctx, id)
+		done, err := f.take(ctx, current)
 		if err == nil {
 			f.options.ForceSnapshot = false
 		}

@@ -78,6 +78,16 @@ func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 	return id, nil
 }
 
+// Reload is like Resolve for a command that keeps running while its certificates and --auth-file are rotated. Passwords
+// that do not come from a regular file, such as those from a prompt or a pipe, are taken from the earlier Identity.
+func (f *Flags) Reload(earlier *Identity) (*Identity, error) {
+	again := *f
+	if info, err := os.Stat(f.file); f.file == "" || err == nil && !info.Mode().IsRegular() {
+		again.AuthFlags = AuthFlags{Credentials: earlier.Auth}
+	}
+	return again.Resolve(io.Discard)
+}
+
 func (f *Flags) openTLS(java map[string]string) (func(host string) *tls.Config, error) {
 	password := cmp.Or(f.passwordFile, os.Getenv("TROUPE_TLS_PASSWORD_FILE"))
 	keys := tlsstore.Store{Path: cmp.Or(f.cert, os.Getenv("TROUPE_TLS_CERT")), KeyPath: cmp.Or(f.key, os.Getenv("TROUPE_TLS_KEY")), PasswordPath: password}
