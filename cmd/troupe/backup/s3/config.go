@@ -102,6 +102,9 @@ func endpointOf(o Options) (endpoint *url.URL, region string, err error) {
 	if local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback(); u.Scheme == "http" && !local && !o.AllowHTTP {
 		return nil, "", fmt.Errorf("AWS_ENDPOINT_URL is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", u)
 	}
+	if s3utils.IsAmazonEndpoint(*u) { // the library finds the region in the host name, or asks for the bucket's location
+		return u, region, nil
+	}
 	return u, cmp.Or(region, "us-east-1"), nil
 }
 

@@ -108,3 +108,14 @@ func TestOpen_RefusesUnsafeLocations(t *testing.T) {
 		}
 	}
 }
+
+// The test only parses the endpoints, and contacts none of them.
+func TestEndpoint_DefaultRegionAppliesOnlyToOtherStoresThanAmazon(t *testing.T) {
+	mock(t)
+	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "", "https://store.invalid": "us-east-1"} {
+		t.Setenv("AWS_ENDPOINT_URL", endpoint)
+		if _, region, err := endpointOf(Options{}); err != nil || region != want {
+			t.Errorf("%s: region = %q, %v, want %q", endpoint, region, err, want)
+		}
+	}
+}
