@@ -58,6 +58,9 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 
 // replaceFile writes a file that only its owner can read, completely or not at all. A device or a pipe is written directly.
 func replaceFile(path string, write func(io.Writer) error) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil { // replace the file that a symbolic link points to, and keep the link
+		path = target
+	}
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		f, err := os.OpenFile(path, os.O_WRONLY|os.O_TRUNC, 0)
 		if err != nil {
