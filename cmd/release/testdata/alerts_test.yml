@@ -33,7 +33,7 @@ tests:
   - {series: 'up{job="zookeeper-backup",instance="a1"}', values: 1x130}
   - {series: 'troupe_backup_last_success_timestamp_seconds{job="zookeeper-backup",instance="a1"}', values: 0+60x130}
   - {series: 'troupe_backup_interval_seconds{job="zookeeper-backup",instance="a1"}', values: 20x130}
-  - {series: 'troupe_backup_gaps_total{job="zookeeper-backup",instance="a1"}', values: 1x130}
+  - {series: 'troupe_backup_gaps_total{job="zookeeper-backup",instance="a1"}', values: 0x130}
   promql_expr_test:
   - {expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: []}
   - {expr: *firing, eval_time: 2h, exp_samples: []}
@@ -145,6 +145,15 @@ tests:
   promql_expr_test:
   - {expr: *firing, eval_time: 8m, exp_samples: []}
   - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="ZooKeeperBackupStale"}', value: 1}]}
+
+- name: a backup process reports a gap before its first scrape, and the alert ends after an hour
+  interval: 1m
+  input_series:
+  - {series: 'troupe_backup_gaps_total{job="zookeeper-backup",instance="restarted"}', values: 0x5 _x70 1x80}
+  - {series: 'troupe_backup_gaps_total{job="zookeeper-backup",instance="new"}', values: _x76 1x80}
+  promql_expr_test:
+  - {expr: *firing, eval_time: 80m, exp_samples: [{labels: '{alertname="ZooKeeperBackupGap"}', value: 2}]}
+  - {expr: *firing, eval_time: 140m, exp_samples: []}
 
 - name: one working backup process is enough
   interval: 1m

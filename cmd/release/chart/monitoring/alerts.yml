@@ -164,7 +164,11 @@ groups:
       summary: No backup process is running
       description: Check troupe-backup.service, or the pods' backup containers. If backups were disabled on purpose, the alert ends after a day.
   - alert: ZooKeeperBackupGap
-    expr: increase(troupe_backup_gaps_total{job="zookeeper-backup"}[1h]) > 0
+    # A backup process that was down can count its gap before the first scrape, which increase() does not see.
+    expr: >-
+      increase(troupe_backup_gaps_total{job="zookeeper-backup"}[1h]) > 0
+      or (troupe_backup_gaps_total{job="zookeeper-backup"} > 0
+      unless troupe_backup_gaps_total{job="zookeeper-backup"} == last_over_time(troupe_backup_gaps_total{job="zookeeper-backup"}[1d] offset 1h))
     labels: {severity: warning}
     annotations:
       summary: The backup of {{ $labels.instance }} has a gap, to which no point-in-time restore is possible
