@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/security/authn"
+	"troupe/cluster/fair"
 	"troupe/wire"
 )
 
@@ -92,12 +93,13 @@ type SessionUsage struct {
 	Ephemerals    int64    `json:"ephemerals"`
 }
 
-// Matches reports whether the session belongs to client, which is an IP address, a user name, or scheme:name.
-func (u *SessionUsage) Matches(client string) bool {
+// Matches reports whether the session's IP address or one of its users matches a key of fair.Rules.
+func (u *SessionUsage) Matches(key string) bool {
 	host, _, _ := net.SplitHostPort(u.Remote)
-	return client == u.Client || client == host || slices.ContainsFunc(u.Users, func(user string) bool {
-		_, name, _ := strings.Cut(user, ":")
-		return client == user || client == name
+	address := fair.Client{Scheme: "ip", Name: host}
+	return key == u.Client || address.Matches(key) || slices.ContainsFunc(u.Users, func(user string) bool {
+		scheme, name, _ := strings.Cut(user, ":")
+		return fair.Client{Scheme: scheme, Name: name}.Matches(key)
 	})
 }
 

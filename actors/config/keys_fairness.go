@@ -2,7 +2,6 @@ package config
 
 import (
 	"math"
-	"net/netip"
 	"strings"
 
 	"troupe/cluster/fair"
@@ -37,7 +36,7 @@ func clientRule(rules *fair.Rules, prefix string, least, most int, what string) 
 			p.bad(e, `the key ends at its first colon, equals sign or space; write these as \:, \= and "\ " in the name of a client`)
 			return
 		}
-		client, ok := canonicalClient(strings.TrimPrefix(e.name, prefix))
+		client, ok := fair.ParseRuleKey(strings.TrimPrefix(e.name, prefix))
 		if !ok {
 			p.refuse(e, "the last part of this key must name a client: a user, an IP address, a CIDR range such as 10.0.0.0/8, or *")
 			return
@@ -49,18 +48,4 @@ func clientRule(rules *fair.Rules, prefix string, least, most int, what string) 
 			(*rules)[client] = n
 		}
 	}
-}
-
-// canonicalClient normalizes a user name, IP address or CIDR range for use as a key of fair.Rules. It returns false for
-// an empty name, and for one that looks like a mistyped address, which would silently match nobody.
-func canonicalClient(name string) (string, bool) {
-	name = strings.TrimPrefix(name, "ip:")
-	if addr, err := netip.ParseAddr(name); err == nil {
-		return addr.Unmap().WithZone("").String(), true
-	}
-	if prefix, err := netip.ParsePrefix(name); err == nil {
-		return prefix.Masked().String(), true
-	}
-	mistyped := strings.Contains(name, ".") && strings.Trim(name, "0123456789./*") == ""
-	return name, name != "" && !mistyped
 }

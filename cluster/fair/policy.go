@@ -33,6 +33,24 @@ type Policy struct {
 // certificate, an IP address or CIDR range in canonical form, or DefaultRuleKey.
 type Rules map[string]int
 
+// ParseRuleKey normalizes a user name, IP address or CIDR range for use as a key of Rules. It returns false for an empty
+// name, and for one that looks like a mistyped address, which would silently match nobody.
+func ParseRuleKey(name string) (string, bool) {
+	name, isIP := strings.CutPrefix(name, "ip:")
+	if addr, err := netip.ParseAddr(name); err == nil {
+		return addr.Unmap().WithZone("").String(), true
+	}
+	if prefix, err := netip.ParsePrefix(name); err == nil {
+		return prefix.Masked().String(), true
+	}
+	_, err := netip.ParseAddrPort(name)
+	mistyped := isIP || err == nil || isAddress(name) || strings.Contains(name, ".") && strings.Trim(name, "0123456789./*") == ""
+	return name, name != "" && !mistyped
+}
+
+// Matches reports whether a rule with this key, as ParseRuleKey returns it, applies to the client.
+func (c Client) Matches(key string) bool { return Rules{key: 1}.of(c) == 1 }
+
 // ClientOf returns the client that a connection with these identities belongs to.
 //
 // The scheme digest accepts any name with any password, so a connection could get a share of its own by inventing a

@@ -68,7 +68,7 @@ func newSessions() *cobra.Command {
 		},
 	}
 	t.bind(cmd)
-	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user or IP address")
+	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
 	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd

@@ -11,6 +11,7 @@ import (
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
+	"troupe/cluster/fair"
 	"troupe/wire"
 )
 
@@ -61,7 +62,16 @@ func (s *commandService) sessions(q *query, o *object) {
 		}
 	}
 	if wanted := q.URL.Query().Get("client"); wanted != "" {
-		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(wanted) })
+		key, ok := fair.ParseRuleKey(wanted)
+		switch host, _, _ := strings.Cut(key, "/"); {
+		case !ok:
+			q.fail(o, http.StatusBadRequest, "the client must be a user, an IP address without a port, or a CIDR range such as 10.0.0.0/8")
+			return
+		case !named && !isAddress(host): // an empty list would suggest that the user has no sessions
+			q.fail(o, http.StatusForbidden, "Not authorized to select sessions by user")
+			return
+		}
+		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(key) })
 	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
 	o.put("total", len(all))

@@ -38,6 +38,21 @@ func TestTop_HidesUsersAndPathsFromUnauthorizedCallers(t *testing.T) {
 			t.Errorf("anonymous %s = %s, want users and paths hidden", command, text)
 		}
 	}
+	for _, step := range []struct {
+		client, auth string
+		status       int
+		listed       bool
+	}{
+		{"alice", "digest alice:pw", http.StatusOK, true}, {"digest:alice", "digest alice:pw", http.StatusOK, true},
+		{"bob", "digest alice:pw", http.StatusOK, false}, {"alice", "", http.StatusForbidden, false},
+		{"ip:127.0.0.1", "", http.StatusOK, true}, {"127.0.0.0/8", "", http.StatusOK, true}, {"10.0.0.0/8", "", http.StatusOK, false},
+		{"127.0.0.0/40", "", http.StatusBadRequest, false}, {"127.0.0.1:2181", "", http.StatusBadRequest, false},
+	} {
+		status, text, _ := fetch(t, "GET", s.commands+"/commands/sessions?client="+step.client, step.auth, "")
+		if status != step.status || strings.Contains(text, c.SessionID().String()) != step.listed {
+			t.Errorf("sessions of %s as %q = %d %s, want status %d and listed = %v", step.client, step.auth, status, text, step.status, step.listed)
+		}
+	}
 
 	end := s.commands + "/commands/end_session?session=" + c.SessionID().String()
 	for _, step := range []struct {
