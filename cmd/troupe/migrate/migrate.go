@@ -10,6 +10,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/remote"
@@ -127,6 +129,10 @@ func (t *tree) setCounters(given map[string]int32) error {
 		if !exists {
 			return remote.Errorf(remote.PreconditionFailed, "--counter names the znode %s, which does not exist in ClickHouse Keeper", subtree.QuotePath(path))
 		}
+		if lowest := t.minCounter(&t.nodes[i]); int64(counter) < lowest {
+			return remote.Errorf(remote.PreconditionFailed, "--counter for %s is too low: with %d, sequence numbers could be reused. Pass a number that is above Keeper's current one, and at least %d",
+				subtree.QuotePath(path), counter, lowest)
+		}
 		t.nodes[i].NextSequence = counter
 	}
 	for _, n := range t.nodes {
@@ -136,6 +142,31 @@ func (t *tree) setCounters(given map[string]int32) error {
 		}
 	}
 	return nil
+}
+
+// minCounter returns the lowest counter that the user may set for a znode. The counter must be above the numbers of the
+// znode's sequential children, and not below a cversion that could be used as it is.
+func (t *tree) minCounter(n *subtree.Node) (lowest int64) {
+	if n.NextSequence >= 0 && n.NextSequence <= maxCounter {
+		lowest = int64(n.NextSequence)
+	}
+	prefix := subtree.ChildPath(n.Path, "")
+	consider := func(path string) {
+		name, isBelow := strings.CutPrefix(path, prefix)
+		// A longer run of digits is not a sequence number: ClickHouse also names znodes after hashes.
+		if digits := name[len(strings.TrimRight(name, "0123456789")):]; isBelow && len(digits) == 10 && !strings.Contains(name, "/") {
+			if number, err := strconv.ParseInt(digits, 10, 32); err == nil {
+				lowest = max(lowest, number+1)
+			}
+		}
+	}
+	for i := range t.nodes {
+		consider(t.nodes[i].Path)
+	}
+	for _, path := range t.ephemeral {
+		consider(path)
+	}
+	return lowest
 }
 
 // plan checks that the Troupe ensemble is empty, or holds only an interrupted copy of this tree, and plans the
