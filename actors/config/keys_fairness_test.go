@@ -28,10 +28,25 @@ func TestFairness_InvalidKeysAreRefusedWithReason(t *testing.T) {
 		"fairness.limit.sasl:alice=10":  `write these as \:`,
 		"fairness.limit.10.0.0.*=10":    "CIDR",
 		"fairness.limit.10.0.0.0/40=10": "CIDR",
+		`fairness.limit.ip\:host=10`:    "CIDR",
+		`fairness.limit.\:\:1/200=10`:   "CIDR",
 		"fairness.limit.=10":            "must name a client",
 	} {
 		if _, _, err := parseString(enough + line + "\n"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error = %v, want one with %q", line, err, want)
 		}
+	}
+}
+
+func TestFairness_YAMLOverrideNamesClientsThatXMLCannot(t *testing.T) {
+	c, warned, refused := loadKeeperFiles(t, "keeper_config.xml", keeperXML("<troupe><fairness.limit.10.1.7.21>2000</fairness.limit.10.1.7.21></troupe>", "", ""),
+		"keeper_config.d/limits.yaml", `troupe:
+  "fairness.limit.10.9.0.0/16": 500
+  "fairness.limit.sasl:reports": 100
+  "fairness.limit.*": 9000
+`)
+	want := fair.Rules{"10.1.7.21": 2000, "10.9.0.0/16": 500, "sasl:reports": 100, "*": 9000}
+	if warned+refused != "" || !reflect.DeepEqual(c.Fairness.Limits, want) {
+		t.Errorf("limits = %v (messages %q %q), want %v", c.Fairness.Limits, warned, refused, want)
 	}
 }
