@@ -16,7 +16,9 @@ type backend struct {
 
 func newBackend(o Options) *backend {
 	maxFiles := func() uint64 { return o.Info.Host().MaxOpenFiles }
-	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), front: overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)}
+	front := overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)
+	front.HealthPaths = []string{"/livez", "/readyz", keeperReady, o.Info.Config.Keeper.ReadyPath}
+	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), front: front}
 }
 
 // serve runs a handler in a worker pool, and sends its response. Requests with the same key may share one response.

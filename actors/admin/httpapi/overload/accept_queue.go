@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -32,6 +33,8 @@ type acceptQueue struct {
 	conns *connLimiter
 	max   int // how many connections may wait
 
+	healthPaths []string // see Server.HealthPaths
+
 	failed chan error
 	wakeup chan struct{} // wakes Accept when connections may be waiting
 	closed chan struct{}
@@ -43,8 +46,8 @@ type acceptQueue struct {
 	taken   int        // number of connections dequeued so far
 }
 
-func newAcceptQueue(ln net.Listener, c *connLimiter, max int) *acceptQueue {
-	q := &acceptQueue{Listener: ln, conns: c, max: max, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
+func newAcceptQueue(ln net.Listener, c *connLimiter, max int, healthPaths []string) *acceptQueue {
+	q := &acceptQueue{Listener: ln, conns: c, max: max, healthPaths: healthPaths, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
 	go q.run()
 	return q
 }
@@ -77,7 +80,7 @@ func (q *acceptQueue) run() {
 // enqueue queues a connection, and returns the one that it evicts, if any.
 func (q *acceptQueue) enqueue(conn net.Conn) (over net.Conn) {
 	list := &q.waiting
-	if isHealthCheck(conn) {
+	if isHealthCheck(conn, q.healthPaths) {
 		list = &q.checks
 	}
 	q.mu.Lock()
@@ -171,14 +174,17 @@ func reject(conn net.Conn) {
 	_ = conn.Close() // the client may be gone
 }
 
-// isHealthCheck reports whether a connection starts with a health check. It consumes no bytes.
-func isHealthCheck(conn net.Conn) bool {
+// isHealthCheck reports whether a connection starts with a request for one of the paths. It consumes no bytes.
+func isHealthCheck(conn net.Conn, paths []string) bool {
 	plain, ok := conn.(*net.TCPConn)
 	if !ok {
 		return false
 	}
-	_, path, _ := bytes.Cut(readAvailable(plain, make([]byte, 16), syscall.MSG_PEEK), []byte(" "))
-	return bytes.HasPrefix(path, []byte("/livez")) || bytes.HasPrefix(path, []byte("/readyz"))
+	_, path, _ := bytes.Cut(readAvailable(plain, make([]byte, 256), syscall.MSG_PEEK), []byte(" "))
+	if end := bytes.IndexAny(path, " ?"); end >= 0 {
+		path = path[:end]
+	}
+	return len(path) > 0 && slices.Contains(paths, string(path))
 }
 
 // readAvailable returns the bytes that are in the socket's receive buffer, without blocking. With the flag MSG_PEEK it leaves

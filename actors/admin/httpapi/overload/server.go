@@ -33,6 +33,9 @@ const IOTimeout = time.Minute
 
 // Server serves HTTP at one or more ports.
 type Server struct {
+	// HealthPaths are the URL paths of health checks, whose connections are accepted first. Set it before Listen.
+	HealthPaths []string
+
 	log     zerolog.Logger
 	idle    time.Duration // how long a connection may be idle
 	files   func() uint64 // how many files the process may have open; 0 if that is not known
@@ -65,7 +68,7 @@ func (s *Server) ServeListener(ln net.Listener, h http.HandlerFunc) {
 		IdleTimeout: s.idle, MaxHeaderBytes: 16 << 10, ConnState: s.conns.onStateChange, ConnContext: s.conns.connContext,
 		ErrorLog: stdlog.New(io.Discard, "", 0)} // discard client errors
 	s.servers = append(s.servers, server)
-	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting())
+	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting(), s.HealthPaths)
 	go func() {
 		if err := server.Serve(waiting); !errors.Is(err, http.ErrServerClosed) {
 			s.log.Error().Str("code", "admin_server_stopped").Err(err).Stringer("address", ln.Addr()).Msg("the admin HTTP server has stopped; ZooKeeper clients are still served")
