@@ -33,23 +33,35 @@ const (
 	// When load has ended, free memory is returned to the OS after 15 idle checks. The next release is at least 100
 	// checks later, unless the heap has doubled.
 	releaseAfter, releaseAgain = 15, 100
-	// The container's memory limit can change at run time, so it is reread at every 100th GOGC check.
-	limitCheckEvery = 100
+	// The container's memory limit can change at run time, so it is reread at this interval.
+	limitCheckInterval = 10 * time.Second
 )
 
-// TuneGC adapts GOGC to the heap size and the allocation rate until ctx ends. It does nothing if the user has set GOGC.
-// The caller sets the boolean argument when startup is over.
+// followMemoryLimit keeps Go's memory limit in line with the system's until ctx ends.
+func followMemoryLimit(ctx context.Context) {
+	tick := time.NewTicker(limitCheckInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			memory.SetGoMemoryLimit()
+		}
+	}
+}
+
+// TuneGC adapts Go's memory limit to the system's, and GOGC to the heap size and the allocation rate, until ctx ends. It
+// leaves GOGC alone if the user has set it. The caller sets the boolean argument when startup is over.
 func TuneGC(ctx context.Context, serves *atomic.Bool) {
+	go followMemoryLimit(ctx)
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
 	s, served := gcPercent{percent: smallGC, burst: startBurst}, 0
-	for tick, n := time.NewTicker(gcCheckInterval), 1; ; n++ {
+	for tick := time.NewTicker(gcCheckInterval); ; {
 		metrics.Read(samples)
-		if n%limitCheckEvery == 0 {
-			memory.SetGoMemoryLimit()
-		}
 		if serves.Load() {
 			if served++; served > settleChecks {
 				s.burst = burst

@@ -1,6 +1,28 @@
 package goruntime
 
-import "testing"
+import (
+	"math"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestTuneGC_RereadsMemoryLimitEvenIfGOGCIsSet(t *testing.T) {
+	t.Setenv("GOGC", "100")
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	synctest.Test(t, func(t *testing.T) {
+		const outdated = math.MaxInt64 - 1
+		debug.SetMemoryLimit(outdated)
+		go TuneGC(t.Context(), new(atomic.Bool))
+		time.Sleep(time.Minute) // simulated time
+		synctest.Wait()
+		if got := debug.SetMemoryLimit(-1); got == outdated {
+			t.Errorf("Go's memory limit is still %d, want the system's current limit", got)
+		}
+	})
+}
 
 // The test simulates the heap of a server that is filled with data, goes idle, and gets busy again.
 func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
