@@ -48,8 +48,10 @@ keytab and the CLI's certificate (CLIENT_JVMFLAGS) with local handshakes. These
 tests take at most 5 seconds, and produce only warnings.
 
 The exit status is 0 if a server would start, with or without warnings, and 1 if
-not. An ensemble member with damaged files starts, and repairs itself before it
-serves. With --json, "outcome" is "start", "repair" or "refuse".`
+not. An address that cannot be bound is only a warning, because the server may
+run on another machine or as another user. An ensemble member with damaged files
+starts, and repairs itself before it serves. With --json, "outcome" is "start",
+"repair" or "refuse".`
 
 const checkExample = `  troupe check zoo.cfg
   troupe check --full --json zoo.cfg

@@ -138,8 +138,9 @@ func mustEmptyWithoutID(cfg *config.Config, s *persistence.SalvagePlan, accept b
 			"To rebuild the data up to zxid %v, run '%s'. %s", s.LastRecoveredZxid, repair.RepairCommand(cfg, repair.AcceptDataLossFlag), rejoin)
 	case err != nil:
 		return false, err
-	case replica.CheckStandaloneData(&standalone) == nil:
-		return false, nil // the data belong to no other server, so this server bootstraps again with them
+	}
+	if err := replica.CheckStandaloneData(&standalone); !replica.IsEnsembleData(err) {
+		return false, err // without an error, the data belong to no other server, so this server bootstraps again with them
 	}
 	list, _ := data.Tree.Membership() // "" if the initial membership, which had several servers, has never changed
 	members, err := serverlist.Parse(list)

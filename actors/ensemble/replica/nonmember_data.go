@@ -29,7 +29,7 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 	if c.DataImported = held.ImportedZxid != 0; left {
 		return c, nil
 	}
-	if err := checkStandaloneOnDisk(cfg, o); errors.As(err, new(ensembleDataError)) {
+	if err := checkStandaloneOnDisk(cfg, o); IsEnsembleData(err) {
 		return c, cmp.Or(persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir), errNoMembership)
 	} else if err != nil {
 		return c, err

@@ -57,6 +57,9 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 // ensembleDataError says that a server without a membership has the data of an ensemble.
 type ensembleDataError struct{ error }
 
+// IsEnsembleData reports whether an error of CheckStandaloneData means that the data belongs to an ensemble.
+func IsEnsembleData(err error) bool { return errors.As(err, new(ensembleDataError)) }
+
 func errEnsembleData(whose, missing string) error {
 	return ensembleDataError{fmt.Errorf("this server's data belongs to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
 		"To run standalone instead, write the data to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
