@@ -202,7 +202,7 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 		return &found, nil, nil
 	}
 	if found, err = config.LoadPartial(path); err != nil {
-		return nil, nil, unread
+		return nil, nil, remote.WithCode(remote.InvalidConfig, unread)
 	}
 	return &found, unread, nil
 }

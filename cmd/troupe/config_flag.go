@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 )
 
@@ -90,7 +91,7 @@ func (c *configFlag) load() (*config.Config, []config.Warning, error) {
 	cfg, warnings, err := config.Load(c.path)
 	cfg.File = c.path
 	c.setPort(&cfg)
-	return &cfg, warnings, err
+	return &cfg, warnings, remote.WithCode(remote.InvalidConfig, err)
 }
 
 // loadPartial reads only the settings that are needed to reach the server, and ignores errors in the others.
@@ -100,7 +101,7 @@ func (c *configFlag) loadPartial() (*config.Config, error) {
 	}
 	cfg, err := config.LoadPartial(c.path)
 	c.setPort(&cfg)
-	return &cfg, err
+	return &cfg, remote.WithCode(remote.InvalidConfig, err)
 }
 
 // arguments returns the arguments with which another troupe process reads the same zoo.cfg.

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -97,6 +98,7 @@ func TestHealth_HTTPStatusReflectsEnsembleHealth(t *testing.T) {
 
 func TestJSON_ErrorsHaveACode(t *testing.T) {
 	t.Parallel()
+	missing := filepath.Join(t.TempDir(), "zoo.cfg")
 	for _, c := range []struct {
 		status int
 		code   remote.ErrorCode
@@ -105,6 +107,12 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 		{2, remote.Usage, []string{"status", "--no-such-flag"}},
 		{2, remote.Usage, []string{"ensemble", "health", "--can-stop", "x"}},
 		{1, remote.InvalidConfig, []string{"status", write(t, "clientPort=x")}},
+		{1, remote.InvalidConfig, []string{"status", missing}},
+		{1, remote.InvalidConfig, []string{"check", missing}},
+		{1, remote.InvalidConfig, []string{"ensemble", "health", missing}},
+		{1, remote.InvalidConfig, []string{"ensemble", "members", t.TempDir()}},
+		{1, remote.InvalidConfig, []string{"backup", missing, "--to", t.TempDir()}},
+		{1, remote.InvalidConfig, []string{"cli", "--client-configuration", missing}},
 		{1, remote.NotRunning, []string{"ensemble", "finalize", write(t, "dataDir="+t.TempDir(), "clientPort=0")}},
 		{1, remote.Unreachable, []string{"ensemble", "members", "--server", closingPort(t, ""), "--wait", "100ms"}},
 	} {

@@ -65,7 +65,7 @@ func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
 		host, port := daemon.ClientAddress(&cfg)
 		r.servers = net.JoinHostPort(host, strconv.Itoa(port))
 	}
-	return err
+	return remote.WithCode(remote.InvalidConfig, err)
 }
 
 // do connects to the ensemble, calls f, and ends the session.

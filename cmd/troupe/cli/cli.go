@@ -113,7 +113,7 @@ func New() *cobra.Command {
 			if file != "" {
 				var err error
 				if s.client, err = readJavaConfig(file); err != nil {
-					return err
+					return remote.WithCode(remote.InvalidConfig, err)
 				}
 			}
 			if err := s.client.prepare(&login, cmd.ErrOrStderr()); err != nil {
