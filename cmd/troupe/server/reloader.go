@@ -41,8 +41,8 @@ type reloader struct {
 	active   config.Config     // the configuration in effect, including reloaded settings
 	atStart  map[string]string // the values in the zoo.cfg when the server started
 	files    []string          // the credential files to watch
-	loaded   string            // sizes and modification times of the credential files when they were last loaded
-	seen     string            // sizes and modification times of the credential files at the last check
+	loaded   string            // the result of fileStates when the credential files were last loaded
+	seen     string            // the result of fileStates at the last check
 	refused  error             // why the last reload failed
 	reported map[string]time.Time
 }
@@ -140,8 +140,9 @@ func (r *reloader) watchFiles() {
 	}
 }
 
-// fileStates returns a fingerprint of the credential files' sizes and modification times. After a failed reload it also
-// covers the zoo.cfg, because the error may be in that file.
+// fileStates returns a fingerprint of the credential files' sizes, modification times, modes and owners. The last two
+// matter because chmod or chown may make a refused file readable. After a failed reload the fingerprint also covers the
+// zoo.cfg, because the error may be in that file.
 func (r *reloader) fileStates() string {
 	files := r.files
 	if r.refused != nil {
@@ -150,7 +151,10 @@ func (r *reloader) fileStates() string {
 	var b strings.Builder
 	for _, path := range files {
 		if info, err := os.Stat(path); err == nil {
-			fmt.Fprintln(&b, path, info.Size(), info.ModTime().UnixNano())
+			fmt.Fprintln(&b, path, info.Size(), info.ModTime().UnixNano(), info.Mode())
+			if owner, ok := info.Sys().(*syscall.Stat_t); ok {
+				fmt.Fprintln(&b, owner.Uid, owner.Gid)
+			}
 		} else {
 			fmt.Fprintln(&b, path)
 		}

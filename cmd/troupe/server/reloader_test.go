@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
+
 	"troupe/actors/config"
 )
 
@@ -48,4 +50,29 @@ func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 	if got := needRestart(a, b, values, values); !slices.Equal(got, []string{"myid"}) {
 		t.Errorf("needRestart after a change of myid = %q, want [myid]", got)
 	}
+}
+
+// Root can read any file, so the test makes every load fail with a missing zoo.cfg, and counts the attempts.
+func TestWatchFiles_RetriesRefusedCredentialsAfterChmod(t *testing.T) {
+	dir := t.TempDir()
+	secret := filepath.Join(dir, "secret")
+	if err := os.WriteFile(secret, []byte("secret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	r := &reloader{path: filepath.Join(dir, "zoo.cfg"), files: []string{secret}, log: zerolog.New(&log)}
+	check := func(event string, want int) {
+		t.Helper()
+		for range 5 {
+			r.watchFiles()
+		}
+		if got := strings.Count(log.String(), "reload_refused"); got != want {
+			t.Errorf("after %s: %d attempts to reload, want %d", event, got, want)
+		}
+	}
+	check("the start", 1)
+	if err := os.Chmod(secret, 0o640); err != nil {
+		t.Fatal(err)
+	}
+	check("chmod", 2)
 }
