@@ -193,7 +193,7 @@ func (p *parser) readAcceptedSecrets() {
 	case len(p.secrets) == 0:
 		p.warn(e, "this key has no effect without quorumSecretFile")
 		return
-	case whole == "":
+	case onlyComments(whole):
 		return
 	case len(whole) < minSecret:
 		p.bad(e, fmt.Sprintf("a secret in the file has %d bytes; want %d or more", len(whole), minSecret))
@@ -206,7 +206,21 @@ func (p *parser) readAcceptedSecrets() {
 			p.cfg.AcceptedSecrets = append(p.cfg.AcceptedSecrets, Secret(line))
 		}
 	}
+	if len(p.cfg.AcceptedSecrets) == 1 && strings.HasPrefix(whole, "#") { // may be a secret that begins with #, or one that was commented out
+		p.warn(e, "the file's content is accepted as a secret, although it begins with #: to accept no additional secret, empty the file")
+	}
 	if len(p.cfg.AcceptedSecrets) > maxAcceptedSecrets+1 {
 		p.bad(e, fmt.Sprintf("the file has more than %d secrets", maxAcceptedSecrets))
 	}
+}
+
+// onlyComments reports whether every line of a text is blank or a comment. A comment needs a space after its #, because
+// a generated secret may begin with that character.
+func onlyComments(text string) bool {
+	for line := range strings.Lines(text) {
+		if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
+			return false
+		}
+	}
+	return true
 }

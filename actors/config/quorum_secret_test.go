@@ -31,3 +31,26 @@ func TestLoad_WarnsOfWorldReadableSecret(t *testing.T) {
 		}
 	}
 }
+
+// A comment is easy to guess, so it must not become a secret when the last secret is deleted from the file.
+func TestLoad_AcceptFileWithOnlyCommentsHasNoSecret(t *testing.T) {
+	const comment, other = "# additional quorum secrets\n", "fedcba9876543210fedcba9876543210"
+	for _, c := range []struct {
+		content string
+		secrets int // the whole content counts as one
+		warn    bool
+	}{
+		{"", 0, false},
+		{"# none\n", 0, false},
+		{comment + "#\n\n# " + other + "\n", 0, false},
+		{comment + other + "\n", 2, false},
+		{"#" + other + "\n", 1, true},
+	} {
+		dir := write(t, map[string]string{"zoo.cfg": threeServers + "quorumSecretFile=@/secret\nquorumSecretAcceptFile=@/accept\n",
+			"secret": aSecret, "accept": c.content, "data/myid": "1"})
+		cfg, warnings, err := Load(filepath.Join(dir, "zoo.cfg"))
+		if warned := strings.Contains(describeWarnings(warnings), "begins with #"); err != nil || len(cfg.AcceptedSecrets) != c.secrets || warned != c.warn {
+			t.Errorf("%q: got %d secrets, warning = %t, error %v; want %d secrets, warning = %t", c.content, len(cfg.AcceptedSecrets), warned, err, c.secrets, c.warn)
+		}
+	}
+}
