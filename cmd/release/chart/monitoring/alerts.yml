@@ -134,8 +134,11 @@ groups:
     annotations:
       summary: Server {{ $labels.instance }} has refused new credentials or settings, and keeps the old ones
       description: Its next restart may fail. The log and 'troupe check' name the file.
+  # Servers of release 0.1.0 do not export cluster_version_max.
   - alert: ZooKeeperUpgradeNotFinalized
-    expr: min by (job, namespace) (cluster_version_max{job="zookeeper"}) > max by (job, namespace) (evaluation_version{job="zookeeper"})
+    expr: >-
+      min by (job, namespace) (cluster_version_max{job="zookeeper"}) > max by (job, namespace) (evaluation_version{job="zookeeper"})
+      unless on (job, namespace) (evaluation_version{job="zookeeper"} unless cluster_version_max{job="zookeeper"})
     for: 7d
     labels: {severity: info}
     annotations:
