@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/subtree"
@@ -58,7 +59,8 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 
 // replaceFile writes a file that only its owner can read, completely or not at all. A device or a pipe is written directly.
 func replaceFile(path string, write func(io.Writer) error) error {
-	if target, err := filepath.EvalSymlinks(path); err == nil { // replace the file that a symbolic link points to, and keep the link
+	// Replace the file that a symbolic link points to, and keep the link. /dev/stdout is a link too, but to an open file.
+	if target, err := filepath.EvalSymlinks(path); err == nil && !strings.HasPrefix(path, "/dev/") {
 		path = target
 	}
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {

@@ -15,8 +15,8 @@ outcome. It applies certificates, SASL users, super users, the Kerberos key, quo
 secrets, connection limits, fairness.*, 4lw.commands.whitelist and the thresholds
 for slow requests. It lists any other changed settings, which need a restart.
 
-If the configuration has an error, nothing changes, and the exit status is 1. See
-'troupe help rotation'.
+If the configuration has an error, the server keeps its settings, and the exit
+status is 1. Renewed certificates are loaded even then. See 'troupe help rotation'.
 
 ` + targetHelp
 
