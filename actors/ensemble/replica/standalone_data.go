@@ -42,7 +42,7 @@ func (r *Replica) quarantineUnusedData() error {
 	}
 	dir, err := persistence.MoveDataAside(cfg.DataDir, cfg.DataLogDir, o)
 	if dir != "" {
-		r.o.Log.Info().Str("code", "unused_data_moved_aside").Str("directory", dir).Msg("no client wrote to this server while it ran standalone, so its data files are moved aside and it starts empty")
+		r.o.Log.Info().Str("code", "unused_data_quarantined").Str("directory", dir).Msg("no client wrote to this server while it ran standalone, so its data files are quarantined and it starts empty")
 	}
 	return err
 }
