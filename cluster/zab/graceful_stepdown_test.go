@@ -76,7 +76,7 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 func TestHandover_BelowClusterVersion7PausesOnlyUpgradedLearners(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p)
-	for id, version := range map[wire.ServerID]uint8{2: schema.MaxClusterVersion, 3: schema.ClusterVersionOfPreviousRelease} {
+	for id, version := range map[wire.ServerID]uint8{2: schema.MaxClusterVersion, 3: 6} {
 		m := info(id, p)
 		m.ClusterVersion = version
 		r.joins(m, p)

@@ -47,7 +47,7 @@ func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 
 func TestLeader_SendsNoQuorumCommitAtThePreviousClusterVersion(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.ClusterVersionOfPreviousRelease).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
+	r := servingThree(t, 6).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
 	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 		t.Errorf("got %+v, which the previous release cannot read", m)
 	}

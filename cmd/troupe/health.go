@@ -102,12 +102,12 @@ func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Dura
 }
 
 // mayPredate reports whether a follower's health report may be too old to show a failure that happened just before the
-// given time. Leaders of earlier releases publish their report once a second, rather than as soon as they lose a
+// given time. Leaders of releases before 0.2.0 publish their report once a second, rather than as soon as they lose a
 // member.
 func mayPredate(r health.Report, moment time.Time) bool {
 	leader, _ := r.Member(r.LeaderID)
 	since := time.Since(moment)
-	return leader.MaxClusterVersion <= schema.ClusterVersionOfPreviousRelease && r.ReportAgeMillis > since.Milliseconds() && since < probeTimeout
+	return leader.MaxClusterVersion < schema.ClusterVersionPromptHealthReport && r.ReportAgeMillis > since.Milliseconds() && since < probeTimeout
 }
 
 func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResult) {

@@ -15,7 +15,7 @@ import (
 )
 
 // previousRelease is the commit of the release to which an upgrade can be rolled back until it is finalized.
-const previousRelease = "a337e7b8"
+const previousRelease = "bbcf546b"
 
 const holdVersion = "upgrade.autoFinalize=false"
 

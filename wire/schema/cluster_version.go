@@ -15,12 +15,12 @@ const (
 	//	3  dynamic reconfiguration
 	//	4  local sessions; groups and weights; subject alternative names in ACLs
 	//	5  the leader reports the learners' progress to all of them
-	//	6, 7  see the constants with these values
-	MaxClusterVersion = 7
+	//	6 to 8  see the constants with these values
+	MaxClusterVersion = 8
 
-	// ClusterVersionOfPreviousRelease is the highest version that the previous release (a337e7b8) supports. A new ensemble with
+	// ClusterVersionOfPreviousRelease is the highest version that the previous release (0.2.0) supports. A new ensemble with
 	// upgrade.autoFinalize=false starts at it.
-	ClusterVersionOfPreviousRelease = 6
+	ClusterVersionOfPreviousRelease = 7
 
 	// ClusterVersionOfMigratedTxns is the cluster version of records that hold Apache ZooKeeper's transactions during a live
 	// migration. It is fixed, because a higher version would finalize an upgrade as a side effect.
@@ -55,6 +55,9 @@ const (
 	// ClusterVersionKeeperPaths is the cluster version from which a record may have FlagKeeperClient, which marks requests
 	// from ClickHouse Keeper clients.
 	ClusterVersionKeeperPaths = 7
+
+	// ClusterVersionPromptHealthReport is the first version whose leaders report a lost member at once.
+	ClusterVersionPromptHealthReport = 7
 )
 
 // ClusterVersionSubtreeRestore is the cluster version that introduces the operations for restoring a subtree: OpRaiseVersions

@@ -12,7 +12,7 @@ import (
 func previousRelease(t *testing.T) map[string]string {
 	t.Helper()
 	servertest.SkipUnlessLong(t)
-	return map[string]string{"troupe-previous": wrapper(servertest.ReleasedBinary(t, "a337e7b8"))}
+	return map[string]string{"troupe-previous": wrapper(servertest.ReleasedBinary(t, "bbcf546b"))}
 }
 
 // findLeader returns a script that sets $leader and $followers from the output of a command that prints the ensemble's
@@ -52,9 +52,9 @@ func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T
 		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+onAll(awaitHealthy)+"load verify\n"+
 		undo+"load verify\n", programs)
 	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)
-	const held = "cluster version: 6 (held; 'troupe ensemble finalize' raises it to 7"
+	const held = "cluster version: 7 (held; 'troupe ensemble finalize' raises it to 8"
 	wantInOrder(t, out, slices.Concat([]string{"A server would start with it."}, restarts, []string{held}, restarts, restarts,
-		[]string{held, "the upgrade is finalized: cluster version 7", "/var/tmp/downgrade/version-2/snapshot.", "Equal: ", "cluster version: 7"})...)
+		[]string{held, "the upgrade is finalized: cluster version 8", "/var/tmp/downgrade/version-2/snapshot.", "Equal: ", "cluster version: 8"})...)
 }
 
 func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
@@ -64,5 +64,5 @@ func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
 	out := carryOut(t, plain+"troupe stop zoo.cfg\nrm -r /var/lib/troupe/*\ntroupe-previous start zoo.cfg\n"+
 		upgrade[1]+"troupe restart zoo.cfg\ntroupe cli create /new written\ntroupe-previous restart zoo.cfg\ntroupe cli get /new\n"+
 		"troupe restart zoo.cfg\n"+upgrade[6]+"troupe-previous restart zoo.cfg || echo refused\n", programs)
-	wantInOrder(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 7", "\nrefused\n")
+	wantInOrder(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 8", "\nrefused\n")
 }
