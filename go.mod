@@ -2,7 +2,7 @@ module troupe
 
 go 1.26.0
 
-toolchain go1.26.8
+toolchain go1.26.10
 
 // Java accepts such certificates, which old authorities have signed.
 godebug x509negativeserial=1
@@ -77,7 +77,7 @@ require (
 	github.com/jcmturner/dnsutils/v2 v2.0.0 // indirect
 	github.com/jcmturner/goidentity/v6 v6.0.1 // indirect
 	github.com/jcmturner/rpc/v2 v2.0.3 // indirect
-	github.com/klauspost/compress v1.20.1 // indirect
+	github.com/klauspost/compress v1.21.0 // indirect
 	github.com/klauspost/cpuid/v2 v2.4.0 // indirect
 	github.com/klauspost/crc32 v1.3.0 // indirect
 	github.com/lithammer/shortuuid/v4 v4.0.0 // indirect
