@@ -9,7 +9,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
@@ -94,7 +94,7 @@ func TestEnsemble_ServerRestoredTwiceRejoins(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.stop(0)
-	before, err := replica.ReadOfflineData(e.configs[0], persistence.Options{}, zerolog.Nop())
+	before, err := recovery.ReadOfflineData(e.configs[0], persistence.Options{}, zerolog.Nop())
 	if err := errors.Join(err, os.RemoveAll(e.configs[0].StateDir())); err != nil {
 		t.Fatal(err)
 	}

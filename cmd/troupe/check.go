@@ -19,6 +19,7 @@ import (
 	"troupe/actors/clientconn/gateway"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
@@ -148,7 +149,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := r.checkPorts(ctx, cfg); err != nil {
 		return err
 	}
-	if err := replica.CheckSoleVoterData(cfg); err != nil {
+	if err := recovery.CheckSoleVoterData(cfg); err != nil {
 		fmt.Fprintf(r.errs, "warning: this server would be unavailable, unless a reconfig has changed the membership: %v\n", err)
 	}
 	compareLists(cfg, r.errs)

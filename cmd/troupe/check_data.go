@@ -11,8 +11,8 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/config"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
-	"troupe/actors/ensemble/replica"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
@@ -28,7 +28,7 @@ const (
 
 // checkData runs the server's startup recovery on a read-only view of the data files.
 func (r *checkReport) checkData(cfg *config.Config, full bool) error {
-	v, err := replica.Verify(cfg, full)
+	v, err := recovery.Verify(cfg, full)
 	if err != nil {
 		if refused := repair.CheckRepairable(cfg, err, time.Now()); refused != nil {
 			return refused
@@ -50,7 +50,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	if v.IncompleteCopyZxid != 0 {
 		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.IncompleteCopyZxid)
 	}
-	if err := replica.CheckStandaloneData(cfg); err != nil {
+	if err := recovery.CheckStandaloneData(cfg); err != nil {
 		return err
 	}
 	if err := checkCopied(cfg, r.errs); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/datadir"
@@ -86,7 +86,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
-	stopped, err := replica.ReadOfflineData(cfg, persistence.Options{}, problemLog(errs))
+	stopped, err := recovery.ReadOfflineData(cfg, persistence.Options{}, problemLog(errs))
 	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}

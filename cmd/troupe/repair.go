@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
-	"troupe/actors/ensemble/replica"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -62,7 +62,7 @@ func newRepair() *cobra.Command {
 }
 
 func repairData(cfg *config.Config, accept bool, out io.Writer) error {
-	v, damage := replica.Verify(cfg, true)
+	v, damage := recovery.Verify(cfg, true)
 	if damage == nil {
 		damage = v.LatentCorruption
 	}
@@ -79,7 +79,7 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "Found: %s\n", repair.DescribeDamage(damage))
-	s, err := persistence.PlanSalvage(cfg.DataDir, cfg.DataLogDir, replica.VerifyCheckpoint)
+	s, err := persistence.PlanSalvage(cfg.DataDir, cfg.DataLogDir, recovery.VerifyCheckpoint)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func mustEmptyWithoutID(cfg *config.Config, s *persistence.SalvagePlan, accept b
 	const rejoin = "If other servers have the data, stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and start it: it joins as a new server"
 	standalone := *cfg
 	standalone.Gather.Names = nil
-	data, err := replica.ReadOfflineData(cfg, unlocked.New().Options(), zerolog.Nop())
+	data, err := recovery.ReadOfflineData(cfg, unlocked.New().Options(), zerolog.Nop())
 	switch {
 	case errors.Is(err, persistence.ErrDamaged) && accept:
 		return false, nil
@@ -139,7 +139,7 @@ func mustEmptyWithoutID(cfg *config.Config, s *persistence.SalvagePlan, accept b
 	case err != nil:
 		return false, err
 	}
-	if err := replica.CheckStandaloneData(&standalone); !replica.IsEnsembleData(err) {
+	if err := recovery.CheckStandaloneData(&standalone); !recovery.IsEnsembleData(err) {
 		return false, err // without an error, the data belong to no other server, so this server bootstraps again with them
 	}
 	list, _ := data.Tree.Membership() // "" if the initial membership, which had several servers, has never changed

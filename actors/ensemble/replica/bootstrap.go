@@ -15,6 +15,7 @@ import (
 
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
@@ -50,7 +51,7 @@ func (r *Replica) runBootstrap(ctx context.Context) error {
 		return err
 	}
 	g := &bootstrapRun{Replica: r, own: cfg.Gather.Own, began: time.Now(), disk: bootstrap.MemberState(stored)}
-	info, err := describeData(cfg, r.o.Persistence, g.disk.HasLeft)
+	info, err := recovery.DescribeNonMemberData(cfg, r.o.Persistence, g.disk.HasLeft)
 	if err != nil {
 		return err
 	}

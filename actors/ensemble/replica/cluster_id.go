@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
@@ -15,14 +16,14 @@ import (
 // dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
 // handshake. The summary is empty if the log is empty or not intact.
 func (e *ensemble) dataSummary() peermsg.DataSummary {
-	log := e.m.log
-	last := end(log)
+	log := e.m.Log
+	last := recovery.LogEnd(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
 	}
 	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.r.o.Metrics.Znodes.Load()))}
 	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
-		r, err := DecodeRecord(entry)
+		r, err := recovery.DecodeRecord(entry)
 		if err == nil {
 			h.LastWriteTime = r.Time
 		}
@@ -50,8 +51,8 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {
-	ends, err := e.m.log.LastZxidPerEpoch(0)
-	return err != nil || node.MayIncludeStandaloneLog(e.m.log.TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
+	ends, err := e.m.Log.LastZxidPerEpoch(0)
+	return err != nil || node.MayIncludeStandaloneLog(e.m.Log.TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }
 
 func describeHello(h peermsg.Hello) string {

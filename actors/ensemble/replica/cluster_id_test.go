@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
 	"troupe/wire"
@@ -28,7 +29,7 @@ func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	if err := l.Append(all, later); err != nil {
 		t.Fatal(err)
 	}
-	e := &ensemble{m: &recovered{disk: disk{log: l}}}
+	e := &ensemble{m: &recovery.Data{Files: recovery.Files{Log: l}}}
 	if !e.includes(alone) || e.includes(alone+1) {
 		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}

@@ -15,10 +15,12 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -29,7 +31,7 @@ import (
 // reconfiguration, and from the tree after that.
 type ensemble struct {
 	r                      *Replica
-	m                      *recovered
+	m                      *recovery.Data
 	list                   atomic.Pointer[serverlist.Membership]
 	version                atomic.Uint64 // version of the active membership; 0 if it comes from zoo.cfg
 	loggedDifferences      sync.Map      // per server: the settings differences that were last logged
@@ -41,22 +43,22 @@ type ensemble struct {
 }
 
 // newEnsemble returns the ensemble, with the membership from the tree if it has one.
-func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
+func (r *Replica) newEnsemble(m *recovery.Data) (*ensemble, error) {
 	e := &ensemble{r: r, m: m}
 	r.o.Config.CurrentSharedSettings() // warm the cache, so that no handshake waits for the slow first call
-	e.origin.Store(uint64(m.origin))
-	list, version := m.tree.Membership()
+	e.origin.Store(uint64(m.ImportedZxid))
+	list, version := m.Tree.Membership()
 	servers, err := r.o.Config.List(), error(nil)
 	if list != "" {
 		servers, err = serverlist.Parse(list)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: /zookeeper/config: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
 	}
 	for _, d := range compareLists(r.o.Config, servers) {
 		r.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
 	}
-	logged, err := m.loggedMemberships()
+	logged, err := m.LoggedMemberships()
 	if err != nil {
 		return nil, err
 	}
@@ -95,25 +97,6 @@ func (e *ensemble) addUncommittedAddresses(lists []serverlist.Membership) {
 			return slices.ContainsFunc(known, func(k serverlist.Server) bool { return k.ID == s.ID })
 		}))
 	}
-}
-
-// loggedMemberships returns the memberships before and after each change that is logged but not known to be committed.
-func (r *recovered) loggedMemberships() (all []serverlist.Membership, err error) {
-	for _, b := range r.tail {
-		for i := range b.Records {
-			if b.Records[i].Op != wire.OpChangeServers {
-				continue
-			}
-			lists, err := schema.DecodeMembershipChange(b.Records[i].Body)
-			from, badFrom := serverlist.Parse(lists.OldMembership)
-			to, badTo := serverlist.Parse(lists.NewMembership)
-			if err = errors.Join(err, badFrom, badTo); err != nil {
-				return nil, fmt.Errorf("%w: cannot decode the transaction log at zxid %v: %w", errDamaged, b.Records[i].Zxid, err)
-			}
-			all = append(all, from, to)
-		}
-	}
-	return all, nil
 }
 
 // set puts a membership in effect.
@@ -158,7 +141,7 @@ func (e *ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
 func (e *ensemble) hasOnlyImportedData() bool {
-	last := end(e.m.log)
+	last := recovery.LogEnd(e.m.Log)
 	return last != 0 && uint64(last) == e.origin.Load()
 }
 
@@ -198,7 +181,7 @@ func (e *ensemble) identity() peermsg.Hello {
 // with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
 	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.includes}
-	own.Hello.StoredData.ClusterID = e.m.log.ClusterID()
+	own.Hello.StoredData.ClusterID = e.m.Log.ClusterID()
 	verdict, err := handshake.CheckData(own, h)
 	switch verdict {
 	case handshake.Accepted:
@@ -230,8 +213,8 @@ func (e *ensemble) compareSettings(h peermsg.Hello) {
 // id returns the cluster id that this server announces to its peers. It may differ from the stored id: see
 // node.LocalState.ClusterID.
 func (e *ensemble) id() string {
-	log := e.m.log
-	f := node.LocalState{LastZxid: end(log), StoredClusterID: log.ClusterID()}
+	log := e.m.Log
+	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
 	// Imported data may also have arrived in a snapshot from another server.
 	if f.Imported, _ = log.ImportStatus(); !f.Imported {

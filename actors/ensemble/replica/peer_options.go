@@ -13,6 +13,7 @@ import (
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
@@ -32,17 +33,17 @@ const (
 )
 
 // peerOptions returns the options of the peer.
-func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
+func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 	cfg := r.o.Config
 	self, counters := cfg.MyID, &r.o.Metrics.Ensemble
 	var others peer.Ensemble
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
-		saved, _ := m.state.ZxidAndDigest()
+		saved, _ := m.Snapshot.ZxidAndDigest()
 		r.o.Metrics.Checkpoint.RecordWritten(saved, time.Now())
 	}
 	servers := quorum.Config{}
-	_, version := m.tree.Membership()
+	_, version := m.Tree.Membership()
 	if r.servers != nil {
 		others, servers = r.servers, r.servers.list.Load().QuorumConfig()
 	} else {
@@ -56,7 +57,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	}
 	keep := r.autopilotOptions()
 	return peer.Options{Self: self, Ensemble: others, Log: log,
-		RecoveredLog: zab.RetainedState{UnappliedBatches: m.tail, AppliedZxid: m.tree.AppliedZxid(), ClusterVersion: m.tree.ClusterVersion(), Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
+		RecoveredLog: zab.RetainedState{UnappliedBatches: m.Uncommitted, AppliedZxid: m.Tree.AppliedZxid(), ClusterVersion: m.Tree.ClusterVersion(), Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
 		OnElected: r.o.Metrics.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
 		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
@@ -70,7 +71,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 				counters.PendingSyncs.Store(int64(c.PendingSyncs))
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.log.ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.takenOver),
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.Log.ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
@@ -97,14 +98,14 @@ const importedID = node.ImportedClusterID
 
 // exporter returns the function by which the leader opens a snapshot for a learner. It exports the last checkpoint, and
 // pins the log after it.
-func exporter(m *recovered, sent *atomic.Int64) leader.SnapshotExporter {
+func exporter(m *recovery.Data, sent *atomic.Int64) leader.SnapshotExporter {
 	return func() (leader.SnapshotExport, func(), error) {
 		sent.Add(1)
-		e, err := m.state.Export()
+		e, err := m.Snapshot.Export()
 		if err != nil {
 			return nil, nil, err
 		}
-		return e, m.log.PinAgainstTrim(e.Zxid()), nil
+		return e, m.Log.PinAgainstTrim(e.Zxid()), nil
 	}
 }
 
@@ -117,19 +118,19 @@ type incoming struct {
 
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
-	old := zab.DiskState{LastZxid: end(i.log), ClusterID: i.log.ClusterID(), LogIntact: i.log.IsIntact()}
+	old := zab.DiskState{LastZxid: recovery.LogEnd(i.log), ClusterID: i.log.ClusterID(), LogIntact: i.log.IsIntact()}
 	old.AcceptedEpoch, old.CurrentEpoch = i.log.Epochs()
 	d := old.AfterSnapshot(i.zxid)
 	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
 }
 
-func (r *Replica) receiver(m *recovered) func(wire.Zxid, uint64) (follower.IncomingSnapshot, error) {
+func (r *Replica) receiver(m *recovery.Data) func(wire.Zxid, uint64) (follower.IncomingSnapshot, error) {
 	return func(z wire.Zxid, digest uint64) (follower.IncomingSnapshot, error) {
 		in, err := persistence.ReceiveSnapshot(r.o.Config.DataDir, r.o.Config.DataLogDir, r.o.Persistence, z, digest)
 		if err != nil {
 			return nil, err
 		}
-		return incoming{in, m.log, z}, nil
+		return incoming{in, m.Log, z}, nil
 	}
 }
 

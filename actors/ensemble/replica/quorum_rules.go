@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/handshake"
 	"troupe/cluster/quorum"
+	"troupe/persistence"
 	"troupe/persistence/metadata"
 )
 
@@ -14,26 +16,26 @@ import (
 // the voters, groups and weights in the configuration file. If those have changed, the previous rules apply too, until
 // the server serves clients. A new rule is persisted before the server votes. trustEmptyServers drops the previous
 // rules at once.
-func (r *Replica) loadQuorumRules(m *recovered) (err error) {
+func (r *Replica) loadQuorumRules(m *recovery.Data) (err error) {
 	cfg := r.o.Config
-	if list, _ := m.tree.Membership(); list != "" {
+	if list, _ := m.Tree.Membership(); list != "" {
 		return nil
 	}
-	m.staticQuorum = cfg.List().QuorumConfig()
-	if m.rules, err = metadata.QuorumRules(cfg.DataDir, r.o.Persistence.Files); err != nil || cfg.TrustEmpty {
+	m.StaticQuorum = cfg.List().QuorumConfig()
+	if m.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, r.o.Persistence.Files); err != nil || cfg.TrustEmpty {
 		return err
 	}
-	stored := len(m.rules)
-	if m.staticQuorum, m.rules, err = m.staticQuorum.WithPersistedRules(m.rules); err != nil {
-		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", errDamaged, err)
+	stored := len(m.QuorumRules)
+	if m.StaticQuorum, m.QuorumRules, err = m.StaticQuorum.WithPersistedRules(m.QuorumRules); err != nil {
+		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", persistence.ErrDamaged, err)
 	}
-	if len(m.rules) > stored {
-		if err := metadata.SetQuorumRules(cfg.DataDir, r.o.Persistence.Files, m.rules); err != nil {
+	if len(m.QuorumRules) > stored {
+		if err := metadata.SetQuorumRules(cfg.DataDir, r.o.Persistence.Files, m.QuorumRules); err != nil {
 			return err
 		}
 	}
-	if m.staticQuorum.Former != nil {
-		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.staticQuorum)).Strs("before", oneLines(m.staticQuorum.Former)).
+	if m.StaticQuorum.Former != nil {
+		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.StaticQuorum)).Strs("before", oneLines(m.StaticQuorum.Former)).
 			Msg("the voters, groups or weights in the configuration file have changed: to start serving clients, this server needs a quorum of both the previous and the new configuration")
 	}
 	return nil
@@ -42,15 +44,15 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 // deleteFormerRules deletes the former quorum rules from disk once this server serves. If that fails, they apply again after
 // the next restart.
 func (r *Replica) deleteFormerRules() {
-	if r.servers == nil || r.servers.m.staticQuorum.Voters == nil {
+	if r.servers == nil || r.servers.m.StaticQuorum.Voters == nil {
 		return
 	}
 	m, o := r.servers.m, r.o
-	rules := []string{m.staticQuorum.QuorumRuleText()}
-	if slices.Equal(m.rules, rules) {
+	rules := []string{m.StaticQuorum.QuorumRuleText()}
+	if slices.Equal(m.QuorumRules, rules) {
 		return
 	}
-	m.rules = rules
+	m.QuorumRules = rules
 	r.busy.Go(func() {
 		if err := metadata.SetQuorumRules(o.Config.DataDir, o.Persistence.Files, rules); err != nil {
 			o.Log.Warn().Str("code", "quorum_rules_not_stored").Err(err).Msg("the quorum configuration (voters, groups and weights) could not be stored")

@@ -19,6 +19,7 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
 	"troupe/actors/supervise"
@@ -86,7 +87,7 @@ type (
 	}
 	// recoveryDone carries the result of recovery from disk.
 	recoveryDone struct {
-		r   *recovered
+		r   *recovery.Data
 		err error
 	}
 	// filesClosed says that the WAL and snapshot files are closed, after all child actors have stopped.
@@ -115,7 +116,7 @@ type Options struct {
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
 type Replica struct {
 	o           Options
-	disk        *disk           // nil while no files are open
+	disk        *recovery.Files // nil while no files are open
 	busy        *sync.WaitGroup // goroutines that use the disk, which must end before the files close
 	children    map[string]bool // ids of the children that have not terminated
 	starts      []time.Time     // times of the recent restarts, to detect a crash loop
@@ -197,7 +198,7 @@ func (r *Replica) boot(c actor.Context) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancelStart = cancel
 	go func() {
-		var rec *recovered
+		var rec *recovery.Data
 		err := r.quarantineUnusedData()
 		switch {
 		case err != nil:
@@ -207,9 +208,9 @@ func (r *Replica) boot(c actor.Context) {
 			rec, err = r.begin(ctx)
 		}
 		if err == nil && r.o.Network != nil {
-			if err = errors.Join(r.loadQuorumRules(rec), rec.fingerprint()); err != nil {
+			if err = errors.Join(r.loadQuorumRules(rec), rec.ComputeFingerprint()); err != nil {
 				r.closeOldLeaderConn()
-				err = errors.Join(err, rec.close())
+				err = errors.Join(err, rec.Close())
 			}
 		}
 		root.Send(self, &recoveryDone{rec, err})
@@ -230,14 +231,14 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	if r.o.Network != nil {
 		r.servers, err = r.newEnsemble(m.r)
 	} else {
-		err = m.r.checkStandalone(r.o.Config, r.o.Persistence)
+		err = m.r.CheckStandalone(r.o.Config, r.o.Persistence)
 	}
 	if err != nil {
 		r.closeOldLeaderConn()
-		r.notifyParent(c, &Fatal{errors.Join(err, m.r.close())})
+		r.notifyParent(c, &Fatal{errors.Join(err, m.r.Close())})
 		return
 	}
-	r.disk, r.busy, r.failure = &m.r.disk, new(sync.WaitGroup), nil
+	r.disk, r.busy, r.failure = &m.r.Files, new(sync.WaitGroup), nil
 	if e := r.servers; e != nil {
 		r.busy.Go(func() { e.storeMembership(*e.list.Load(), wire.Zxid(e.version.Load())) })
 	}
@@ -246,30 +247,30 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 		r.end(c)
 		return
 	}
-	r.o.Metrics.Znodes.Store(int64(m.r.tree.Counts().Nodes))
+	r.o.Metrics.Znodes.Store(int64(m.r.Tree.Counts().Nodes))
 	// Read the tree now, because only the tree actor may access it once that is spawned.
-	r.o.Metrics.ObserveApplied(m.r.tree.AppliedZxid(), 0)
-	r.o.Metrics.Disk.ObserveRecovery(m.r.took, m.r.tookLog, m.r.replayed)
+	r.o.Metrics.ObserveApplied(m.r.Tree.AppliedZxid(), 0)
+	r.o.Metrics.Disk.ObserveRecovery(m.r.Took, m.r.ReplayTook, m.r.Replayed)
 	r.spawn(c, m.r)
 	r.notifyParent(c, &Recovered{})
 }
 
 // spawn starts the WAL, checkpoint, tree and peer actors from the recovered state.
-func (r *Replica) spawn(c actor.Context, m *recovered) {
+func (r *Replica) spawn(c actor.Context, m *recovery.Data) {
 	cfg := r.o.Config
-	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(newRetainingLog(m), r.busy) })
+	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(recovery.NewRetainingLog(m), r.busy) })
 	saver := r.child(c, "checkpoint", func() actor.Actor {
-		return checkpoint.New(checkpoint.CountFailures(m.state, &r.o.Metrics.Checkpoint.Failed), log, m.checkpoint, r.busy)
+		return checkpoint.New(checkpoint.CountFailures(m.Snapshot, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
-		return tree.New(tree.Options{Tree: m.tree, UncheckpointedRecords: m.replayed, CheckpointWriter: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
+		return tree.New(tree.Options{Tree: m.Tree, UncheckpointedRecords: m.Replayed, CheckpointWriter: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
 			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, OnApplied: r.onAppliedFunc(m),
-			InitialConfigData: listed(cfg.ConfigZnodeData(), m.tree), ContainerAgeBase: m.since, ServingSince: inject.ServerTime(c).UnixMilli(),
+			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
 			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine()}})
 	})
 	options := r.peerOptions(m, log)
-	if m.staticQuorum.Voters != nil {
-		options.RecoveredLog.Config = m.staticQuorum
+	if m.StaticQuorum.Voters != nil {
+		options.RecoveredLog.Config = m.StaticQuorum
 	}
 	options.ReadOnlyOptions, options.Node = r.readOnlyOptions(), r.nodeOptions()
 	options.LocalSessions = r.newLocalSessions(options.Self)
@@ -278,9 +279,9 @@ func (r *Replica) spawn(c actor.Context, m *recovered) {
 }
 
 // onAppliedFunc returns the function that the tree's actor calls after it has applied records.
-func (r *Replica) onAppliedFunc(m *recovered) func(wire.Zxid, int) {
+func (r *Replica) onAppliedFunc(m *recovery.Data) func(wire.Zxid, int) {
 	return func(last wire.Zxid, records int) {
-		r.o.Metrics.Znodes.Store(int64(m.tree.Counts().Nodes))
+		r.o.Metrics.Znodes.Store(int64(m.Tree.Counts().Nodes))
 		r.o.Metrics.ObserveApplied(last, records)
 	}
 }
@@ -312,7 +313,7 @@ func (r *Replica) end(c actor.Context) {
 	r.endWatch()
 	r.servers.stopLocating()
 	if r.disk != nil {
-		r.disk.state.CancelCompactionWaits()
+		r.disk.Snapshot.CancelCompactionWaits()
 	}
 	r.notifyParent(c, &Ended{})
 	for _, pid := range c.Children() {
@@ -334,7 +335,7 @@ func (r *Replica) closeWhenStopped(c actor.Context) {
 		if replace != nil {
 			err = replace()
 		}
-		root.Send(self, &filesClosed{errors.Join(err, d.close()), replace != nil})
+		root.Send(self, &filesClosed{errors.Join(err, d.Close()), replace != nil})
 	}()
 }
 

@@ -9,6 +9,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/handshake"
 	"troupe/persistence"
@@ -33,28 +34,28 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	if _, err := restored.Store(&from, o); err != nil {
 		t.Fatal(err)
 	}
-	source, err := recoverReplica(&from, o, zerolog.Nop())
+	source, err := recovery.Open(&from, o, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer source.close()
+	defer source.Close()
 	copyState(t, source, &cfg)
-	r, err := recoverReplica(&cfg, o, zerolog.Nop())
+	r, err := recovery.Open(&cfg, o, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.close()
+	defer r.Close()
 	const first = importedID + "-first"
-	if err := r.log.EnterEpoch(7, first); err != nil {
+	if err := r.Log.EnterEpoch(7, first); err != nil {
 		t.Fatal(err)
 	}
 	e := &ensemble{m: r}
-	e.origin.Store(uint64(r.origin))
+	e.origin.Store(uint64(r.ImportedZxid))
 	if got := handshake.CheckClusterID(e.id(), peermsg.Hello{Server: 2, ClusterID: importedID + "-second"}); got != nil {
 		t.Errorf("CheckClusterID = %v, want another imported cluster id to be accepted", got)
 	}
 	record := schema.Record{Zxid: wire.MakeZxid(7, 1), Op: wire.OpCloseSession}
-	if err := r.log.Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {
+	if err := r.Log.Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {
 		t.Fatal(err)
 	}
 	if got := e.id(); got != first {
@@ -63,14 +64,14 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 }
 
 // copyState transfers a snapshot from one server to an empty one, as a leader does.
-func copyState(t *testing.T, from *recovered, to *config.Config) {
+func copyState(t *testing.T, from *recovery.Data, to *config.Config) {
 	t.Helper()
-	state, err := from.state.Export()
+	state, err := from.Snapshot.Export()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer state.Close()
-	empty, err := recoverReplica(to, persistence.Options{}, zerolog.Nop())
+	empty, err := recovery.Open(to, persistence.Options{}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func copyState(t *testing.T, from *recovered, to *config.Config) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.log, state.Zxid()}.Finish(), empty.close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.Log, state.Zxid()}.Finish(), empty.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 }

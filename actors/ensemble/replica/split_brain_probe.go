@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -25,15 +26,15 @@ func (r *Replica) nodeOptions() node.Options {
 
 // LocalState implements peer.Ensemble.
 func (e *ensemble) LocalState() node.LocalState {
-	cfg, log, list := e.r.o.Config, e.m.log, e.list.Load()
+	cfg, log, list := e.r.o.Config, e.m.Log, e.list.Load()
 	f := node.LocalState{AppliedZxid: wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()), Znodes: max(0, e.r.o.Metrics.Znodes.Load()-systemZnodes),
-		StandaloneLog: e.m.standalone, Config: list.QuorumConfig(), ConfigVersion: wire.Zxid(e.version.Load()),
+		StandaloneLog: e.m.Fingerprint, Config: list.QuorumConfig(), ConfigVersion: wire.Zxid(e.version.Load()),
 		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}
 	_, f.CurrentEpoch = log.Epochs()
-	f.LastZxid, f.History, f.LogIntact, f.StoredClusterID, f.Imported = end(log), log.EpochHistory(), log.IsIntact(), log.ClusterID(), e.id() == importedID
+	f.LastZxid, f.History, f.LogIntact, f.StoredClusterID, f.Imported = recovery.LogEnd(log), log.EpochHistory(), log.IsIntact(), log.ClusterID(), e.id() == importedID
 	// With a static membership, an edit of zoo.cfg may also require a quorum of the former voters.
 	if f.ConfigVersion == 0 {
-		f.Config.Former = e.m.staticQuorum.Former
+		f.Config.Former = e.m.StaticQuorum.Former
 	}
 	for _, s := range list.Servers {
 		f.Addresses[s.ID] = e.addressOf(s)

@@ -3,13 +3,10 @@ package replica
 import (
 	"errors"
 
-	"github.com/cespare/xxhash/v2"
-
 	"troupe/cluster/node"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/wal"
-	"troupe/wire"
 	"troupe/wire/schema"
 )
 
@@ -67,28 +64,4 @@ func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
-}
-
-// fingerprint stores the last zxid and the hashes of the first and last record in r.standalone, if the server has only
-// ever run standalone. Servers compare these to find out whether their standalone logs are the same.
-func (r *recovered) fingerprint() (err error) {
-	if end(r.log) == 0 || r.log.ClusterID() != "" || r.takenOver {
-		return nil
-	}
-	f := &r.standalone
-	f.Zxid = end(r.log)
-	hash := func(z wire.Zxid) (uint64, error) {
-		if z <= r.log.TrimmedZxid() {
-			return 0, nil
-		}
-		entries, err := r.log.Read(z, 1)
-		if err != nil || len(entries) == 0 {
-			return 0, err
-		}
-		return xxhash.Sum64(entries[0].Data), nil
-	}
-	if f.FirstRecordHash, err = hash(1); err == nil {
-		f.LastRecordHash, err = hash(f.Zxid)
-	}
-	return err
 }

@@ -12,6 +12,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	protocol "troupe/cluster/apache"
 	"troupe/persistence"
@@ -38,11 +39,11 @@ type oldEnsemble struct {
 }
 
 // begin recovers the replica, and joins the old ensemble if there is one to follow.
-func (r *Replica) begin(ctx context.Context) (*recovered, error) {
+func (r *Replica) begin(ctx context.Context) (*recovery.Data, error) {
 	cfg := r.o.Config
 	r.joined = nil
 	if r.takenOver {
-		return begin(cfg, r.o.Persistence, r.o.Log)
+		return recovery.OpenOrImport(cfg, r.o.Persistence, r.o.Log)
 	}
 	if len(cfg.Follow) == 0 {
 		return r.startStandalone(ctx)
@@ -77,7 +78,7 @@ type migrationStart struct{ *Replica }
 
 // recover reads the data that this server has from an earlier run. It returns nil if there is none. It sets takenOver if
 // the data shows that this server's ensemble has taken over.
-func (f *migrationStart) recover() (*recovered, error) {
+func (f *migrationStart) recover() (*recovery.Data, error) {
 	cfg := f.o.Config
 	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
 		return nil, errors.Join(err, fmt.Errorf("'follow' is set in zoo.cfg, but %s contains Apache ZooKeeper data: give this server a dataDir of its own", cfg.DataDir))
@@ -86,31 +87,31 @@ func (f *migrationStart) recover() (*recovered, error) {
 	if err != nil || !info.HasData {
 		return nil, err
 	}
-	m, err := recoverReplica(cfg, f.o.Persistence, f.o.Log)
+	m, err := recovery.Open(cfg, f.o.Persistence, f.o.Log)
 	if err != nil {
 		return nil, err
 	}
-	id := m.log.ClusterID()
-	switch copied, _ := m.log.ImportStatus(); {
-	case copied && !hasCutoverMarker(m.tree):
+	id := m.Log.ClusterID()
+	switch copied, _ := m.Log.ImportStatus(); {
+	case copied && !hasCutoverMarker(m.Tree):
 		return m, nil // no cutover marker: as far as this server knows, the old ensemble is still active
 	case copied: // the server stopped after the cutover, before the new ensemble had its first epoch
-		if err := errors.Join(f.recordCutover(end(m.log)), m.enterNextEpoch()); err != nil {
-			return nil, errors.Join(err, m.close())
+		if err := errors.Join(f.recordCutover(recovery.LogEnd(m.Log)), enterNextEpoch(m)); err != nil {
+			return nil, errors.Join(err, m.Close())
 		}
-	case id == "" && end(m.log) == 0:
-		return nil, m.close() // an earlier run ended before it had copied any data
+	case id == "" && recovery.LogEnd(m.Log) == 0:
+		return nil, m.Close() // an earlier run ended before it had copied any data
 	case id != "" && !strings.HasPrefix(id, importedID+"-"):
-		return nil, errors.Join(m.close(), fmt.Errorf("'follow' is set in zoo.cfg, but %s has data that was not replicated from the old ZooKeeper ensemble: "+
+		return nil, errors.Join(m.Close(), fmt.Errorf("'follow' is set in zoo.cfg, but %s has data that was not replicated from the old ZooKeeper ensemble: "+
 			"move the data away, or remove the 'follow' setting", cfg.StateDir()))
 	}
 	cut := wire.Zxid(0)
 	// The new ensemble has not logged a record yet, so the log ends at the cutover.
-	if last := end(m.log); last.Epoch() < currentEpoch(m.log) {
+	if last := recovery.LogEnd(m.Log); last.Epoch() < currentEpoch(m.Log) {
 		cut = last
 	}
 	if err := f.recordCutover(cut); err != nil {
-		return nil, errors.Join(err, m.close())
+		return nil, errors.Join(err, m.Close())
 	}
 	why := "this ensemble has its own writes, so it no longer follows the old one"
 	if f.known.CutoverZxid != 0 {
@@ -136,14 +137,14 @@ func hasCutoverMarker(t *znode.Tree) (is bool) {
 
 // enterNextEpoch persists the epoch after that of the last record as accepted and current. It is the new ensemble's
 // first epoch.
-func (r *recovered) enterNextEpoch() error {
-	epoch := end(r.log).Epoch() + 1
-	return errors.Join(r.log.SetAcceptedEpoch(epoch), r.log.SetCurrentEpoch(epoch))
+func enterNextEpoch(r *recovery.Data) error {
+	epoch := recovery.LogEnd(r.Log).Epoch() + 1
+	return errors.Join(r.Log.SetAcceptedEpoch(epoch), r.Log.SetCurrentEpoch(epoch))
 }
 
 // join connects to the old ensemble's leader. If the leader can send the transactions that this server lacks, the server
 // keeps its own data m, which may be nil. Otherwise it copies the leader's snapshot.
-func (f *migrationStart) join(ctx context.Context, m *recovered) (*recovered, error) {
+func (f *migrationStart) join(ctx context.Context, m *recovery.Data) (*recovery.Data, error) {
 	var o protocol.Options
 	if m != nil {
 		o = position(m)
@@ -158,8 +159,8 @@ func (f *migrationStart) join(ctx context.Context, m *recovered) (*recovered, er
 		case errors.Is(err, apache.ErrTakenOver):
 			return f.joinNewEnsemble(m, o)
 		case err != nil:
-			return nil, errors.Join(err, m.closeIfOpen())
-		case m != nil && o.CommittedZxid == m.tree.AppliedZxid() && !j.NeedsSnapshot(o.CommittedZxid):
+			return nil, errors.Join(err, closeIfOpen(m))
+		case m != nil && o.CommittedZxid == m.Tree.AppliedZxid() && !j.NeedsSnapshot(o.CommittedZxid):
 			f.joined = j
 			return m, nil
 		case j.SendsSnapshot() || o.LastZxid == 0:
@@ -173,16 +174,16 @@ func (f *migrationStart) join(ctx context.Context, m *recovered) (*recovered, er
 }
 
 // replace replaces this server's data m, which may be nil, with the snapshot of the old ensemble's leader.
-func (f *migrationStart) replace(ctx context.Context, m *recovered, j *apache.LeaderHandshake) (*recovered, error) {
+func (f *migrationStart) replace(ctx context.Context, m *recovery.Data, j *apache.LeaderHandshake) (*recovery.Data, error) {
 	t, err := f.load(ctx, j)
-	if err = errors.Join(err, m.closeIfOpen()); err == nil && m != nil {
+	if err = errors.Join(err, closeIfOpen(m)); err == nil && m != nil {
 		err = persistence.RemoveImport(f.o.Config.DataDir, f.o.Config.DataLogDir, f.o.Persistence)
 	}
 	if err == nil {
 		err = takeover.StoreReplicatedTree(f.o.Config, f.o.Persistence, t, j.Epoch())
 	}
 	if err == nil {
-		m, err = recoverReplica(f.o.Config, f.o.Persistence, f.o.Log)
+		m, err = recovery.Open(f.o.Config, f.o.Persistence, f.o.Log)
 	}
 	if err != nil {
 		j.Close()
@@ -208,7 +209,7 @@ func (f *migrationStart) load(ctx context.Context, j *apache.LeaderHandshake) (*
 // joinNewEnsemble prepares a server that was down during the migration's cutover to join the new ensemble. If its log
 // ends with the cutover marker, the server keeps its data m and can vote. Otherwise it starts empty and synchronizes
 // with the new leader. m may be nil.
-func (f *migrationStart) joinNewEnsemble(m *recovered, o protocol.Options) (*recovered, error) {
+func (f *migrationStart) joinNewEnsemble(m *recovery.Data, o protocol.Options) (*recovery.Data, error) {
 	cfg, cut := f.o.Config, wire.Zxid(0)
 	if o.EndsWithCutoverMarker() {
 		cut = o.LastZxid
@@ -219,9 +220,9 @@ func (f *migrationStart) joinNewEnsemble(m *recovered, o protocol.Options) (*rec
 	case m == nil: // a crash may have left a partial copy of the old ensemble's snapshot
 		err = persistence.DiscardPartialImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	case cut != 0:
-		err = errors.Join(m.log.SetCommitted(o.LastZxid), m.enterNextEpoch(), m.close())
+		err = errors.Join(m.Log.SetCommitted(o.LastZxid), enterNextEpoch(m), m.Close())
 	default:
-		err = errors.Join(m.close(), persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence))
+		err = errors.Join(m.Close(), persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence))
 	}
 	if err == nil {
 		err = f.recordCutover(cut)
@@ -229,23 +230,23 @@ func (f *migrationStart) joinNewEnsemble(m *recovered, o protocol.Options) (*rec
 	if err != nil {
 		return nil, err
 	}
-	return recoverReplica(cfg, f.o.Persistence, f.o.Log)
+	return recovery.Open(cfg, f.o.Persistence, f.o.Log)
 }
 
 // closeIfOpen closes the data files. Unlike close, it accepts a nil receiver.
-func (r *recovered) closeIfOpen() error {
+func closeIfOpen(r *recovery.Data) error {
 	if r == nil {
 		return nil
 	}
-	return r.close()
+	return r.Close()
 }
 
 // position returns the log position and sessions with which a recovered server rejoins the old ensemble's leader.
-func position(m *recovered) protocol.Options {
-	o := protocol.Options{LastZxid: end(m.log), CommittedZxid: m.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32)}
-	o.AcceptedEpoch, o.CurrentEpoch = m.log.Epochs()
-	m.tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { o.Sessions[id] = s.Timeout })
-	for _, b := range m.tail {
+func position(m *recovery.Data) protocol.Options {
+	o := protocol.Options{LastZxid: recovery.LogEnd(m.Log), CommittedZxid: m.Tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32)}
+	o.AcceptedEpoch, o.CurrentEpoch = m.Log.Epochs()
+	m.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { o.Sessions[id] = s.Timeout })
+	for _, b := range m.Uncommitted {
 		for i := range b.Records {
 			o.UnappliedTxns = append(o.UnappliedTxns, &peermsg.ApacheTxn{Record: b.Records[i]})
 		}

@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/recovery"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -18,9 +19,9 @@ import (
 
 // isUnfinishedMigration reports whether the data was replicated from a running ensemble without a cutover. Other imports look
 // different: an offline import has Apache's files beside it, and a restored backup is marked as unverified.
-func (r *recovered) isUnfinishedMigration(cfg *config.Config) bool {
-	copied, unverified := r.log.ImportStatus()
-	if !copied || unverified || hasCutoverMarker(r.tree) {
+func isUnfinishedMigration(r *recovery.Data, cfg *config.Config) bool {
+	copied, unverified := r.Log.ImportStatus()
+	if !copied || unverified || hasCutoverMarker(r.Tree) {
 		return false
 	}
 	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
@@ -29,7 +30,7 @@ func (r *recovered) isUnfinishedMigration(cfg *config.Config) bool {
 
 // startStandalone recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
 // until another server has taken over.
-func (r *Replica) startStandalone(ctx context.Context) (*recovered, error) {
+func (r *Replica) startStandalone(ctx context.Context) (*recovery.Data, error) {
 	cfg := r.o.Config
 	known, err := metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
 	// By removing follow= after a split brain, the operator has chosen to keep this ensemble.
@@ -40,8 +41,8 @@ func (r *Replica) startStandalone(ctx context.Context) (*recovered, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := begin(cfg, r.o.Persistence, r.o.Log)
-	if err != nil || cfg.TrustCopied || !m.isUnfinishedMigration(cfg) {
+	m, err := recovery.OpenOrImport(cfg, r.o.Persistence, r.o.Log)
+	if err != nil || cfg.TrustCopied || !isUnfinishedMigration(m, cfg) {
 		return m, err
 	}
 	r.known = known
@@ -63,9 +64,9 @@ func CheckTakeoverIncomplete(cfg *config.Config, o persistence.Options) (bool, e
 	if err := errors.Join(log.Close(), state.Close()); !copied || err != nil {
 		return false, err
 	}
-	m, err := recoverReplica(cfg, o, zerolog.Nop())
+	m, err := recovery.Open(cfg, o, zerolog.Nop())
 	if err != nil {
 		return false, err
 	}
-	return m.isUnfinishedMigration(cfg), m.close()
+	return isUnfinishedMigration(m, cfg), m.Close()
 }

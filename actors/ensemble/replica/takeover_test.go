@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
@@ -53,13 +54,13 @@ func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 	}
 	cfg := config.Default()
 	cfg.DataDir, cfg.DataLogDir = dir, dir
-	r, err := begin(&cfg, persistence.Options{}, zerolog.Nop())
+	r, err := recovery.OpenOrImport(&cfg, persistence.Options{}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.close()
-	if at := r.tree.AppliedZxid(); r.since < before || at.Epoch() < 2 || at.Counter() != 0 {
-		t.Errorf("container age base = %d, zxid = %v; want the time of the import and the start of a new epoch", r.since, r.tree.AppliedZxid())
+	defer r.Close()
+	if at := r.Tree.AppliedZxid(); r.ContainerAgeBase < before || at.Epoch() < 2 || at.Counter() != 0 {
+		t.Errorf("container age base = %d, zxid = %v; want the time of the import and the start of a new epoch", r.ContainerAgeBase, r.Tree.AppliedZxid())
 	}
 }
 
@@ -74,26 +75,26 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	}
 	cfg := config.Default()
 	cfg.DataDir, cfg.DataLogDir = dir, dir
-	r, err := begin(&cfg, o, zerolog.Nop())
+	r, err := recovery.OpenOrImport(&cfg, o, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !r.takenOver {
+	if !r.Imported {
 		t.Error("takenOver = false after the import, want true")
 	}
 	in, err := persistence.ReceiveSnapshot(dir, dir, o, 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.PutChunk(stateAt(t, r.tree.AppliedZxid())), incoming{in, r.log, r.tree.AppliedZxid()}.Finish(), r.close()); err != nil {
+	if err := errors.Join(in.PutChunk(stateAt(t, r.Tree.AppliedZxid())), incoming{in, r.Log, r.Tree.AppliedZxid()}.Finish(), r.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
+	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	defer r.close()
-	if taken, _ := r.log.ImportStatus(); taken || !r.takenOver || r.log.ClusterID() != "" {
-		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.takenOver, r.log.ClusterID())
+	defer r.Close()
+	if taken, _ := r.Log.ImportStatus(); taken || !r.Imported || r.Log.ClusterID() != "" {
+		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.Imported, r.Log.ClusterID())
 	}
 }
 
@@ -107,21 +108,21 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	if _, err := zookeeper.WriteFiles(from.DataDir, 1, 1, &zookeeper.SnapshotContent{Zxid: at, Nodes: znode.New().All()}); err != nil {
 		t.Fatal(err)
 	}
-	imports, err := begin(&from, o, zerolog.Nop())
+	imports, err := recovery.OpenOrImport(&from, o, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer imports.close()
-	state, err := imports.state.Export()
+	defer imports.Close()
+	state, err := imports.Snapshot.Export()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer state.Close()
-	r, err := recoverReplica(&cfg, o, zerolog.Nop())
+	r, err := recovery.Open(&cfg, o, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.takenOver {
+	if r.Imported {
 		t.Error("an empty server has imported data")
 	}
 	in, err := persistence.ReceiveSnapshot(cfg.DataDir, cfg.DataDir, o, state.Zxid(), state.Digest())
@@ -129,14 +130,14 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.log, state.Zxid()}.Finish(), r.close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.Log, state.Zxid()}.Finish(), r.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
-	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
+	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	defer r.close()
-	if !r.takenOver {
+	defer r.Close()
+	if !r.Imported {
 		t.Error("takenOver = false: the server would choose a cluster id that servers with imported data reject")
 	}
 }
@@ -161,8 +162,8 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer m.close()
-	if n := m.tree.AppliedZxid(); n != 0 {
+	defer m.Close()
+	if n := m.Tree.AppliedZxid(); n != 0 {
 		t.Errorf("applied zxid = %v, want an empty tree", n)
 	}
 }
@@ -196,10 +197,10 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
-		if at, epoch := m.tree.AppliedZxid(), currentEpoch(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
+		if at, epoch := m.Tree.AppliedZxid(), currentEpoch(m.Log); !r.takenOver || at != last.Zxid || epoch != 2 {
 			t.Errorf("with follow=%q: takenOver = %t at zxid %v in epoch %d, want true at %v in epoch 2", follow, r.takenOver, at, epoch, last.Zxid)
 		}
-		if err := m.close(); err != nil {
+		if err := m.Close(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -54,7 +54,7 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 		p.hasData, p.readErr = true, err
 	case standing.HasData:
 		p.hasData = true
-		s, err := replica.ReadOfflineData(cfg, unlocked.New().Options(), log)
+		s, err := recovery.ReadOfflineData(cfg, unlocked.New().Options(), log)
 		if err != nil {
 			p.readErr = err
 			break

@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/persistence/zookeeper"
@@ -111,6 +111,6 @@ func readRecord(in io.Reader, last wire.Zxid) (r *schema.Record, raw []byte, err
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err = replica.DecodeRecord(e)
+	r, err = recovery.DecodeRecord(e)
 	return r, e.Data, err
 }

@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -91,7 +91,7 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	defer func() { err = errors.Join(err, os.RemoveAll(parent)) }() // removes only the symlinks
 	from := *cfg
 	from.DataDir, from.DataLogDir = state, logs
-	old, err := replica.ReadOfflineData(&from, unlocked.New().Options(), log)
+	old, err := recovery.ReadOfflineData(&from, unlocked.New().Options(), log)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}

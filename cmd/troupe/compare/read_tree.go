@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/datadir"
@@ -59,8 +59,8 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 	}
 	var tree *znode.Tree
 	if standing.HasData {
-		var s *replica.OfflineData
-		if s, err = replica.ReadOfflineData(cfg, persistence.Options{}, o.Log); err == nil {
+		var s *recovery.OfflineData
+		if s, err = recovery.ReadOfflineData(cfg, persistence.Options{}, o.Log); err == nil {
 			tree = s.Tree
 		}
 		err = errors.Join(err, datadir.ReturnToOwner(cfg))

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/subtree"
 	"troupe/persistence"
@@ -145,7 +145,7 @@ func (s *scan) node(path string) *schema.Znode {
 }
 
 func (s *scan) entry(e schema.Entry) error {
-	r, err := replica.DecodeRecord(e)
+	r, err := recovery.DecodeRecord(e)
 	if err != nil {
 		return err
 	}

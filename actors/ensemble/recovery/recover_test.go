@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"errors"
@@ -32,10 +32,10 @@ func newDisks(t *testing.T) *disks {
 	return &disks{t, cfg, persistence.Options{Open: faultfs.New(1, nil).Open}, 0}
 }
 
-func (d *disks) recover() (*recovered, error) {
-	r, err := recoverReplica(&d.cfg, d.o, zerolog.Nop())
+func (d *disks) recover() (*Data, error) {
+	r, err := Open(&d.cfg, d.o, zerolog.Nop())
 	if err == nil {
-		d.Cleanup(func() { _ = r.close() }) // ignore the error, because the test may have closed the files already
+		d.Cleanup(func() { _ = r.Close() }) // ignore the error, because the test may have closed the files already
 	}
 	return r, err
 }
@@ -127,7 +127,7 @@ func history(from, to wire.Zxid, t *znode.Tree) (records []*schema.Record) {
 
 func TestRecover_StartsEmptyWithoutFiles(t *testing.T) {
 	r, err := newDisks(t).recover()
-	if err != nil || r.tree.AppliedZxid() != 0 || r.checkpoint != 0 || r.tree.Digest() != znode.New().Digest() {
+	if err != nil || r.Tree.AppliedZxid() != 0 || r.CheckpointZxid != 0 || r.Tree.Digest() != znode.New().Digest() {
 		t.Errorf("recovered %+v, %v; want an empty tree", r, err)
 	}
 }
@@ -136,10 +136,10 @@ func TestRecover_ReplaysTheLogIfThereIsNoCheckpoint(t *testing.T) {
 	d, want := newDisks(t), znode.New()
 	d.log(history(1, 20, want)...)
 	r, err := d.recover()
-	if err != nil || r.tree.AppliedZxid() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != 0 {
+	if err != nil || r.Tree.AppliedZxid() != 20 || r.Tree.Digest() != want.Digest() || r.CheckpointZxid != 0 {
 		t.Fatalf("recovered %+v, %v; want the tree at zxid 20, without a checkpoint", r, err)
 	}
-	if got := r.tree.Ephemerals(7); len(got) != 19 {
+	if got := r.Tree.Ephemerals(7); len(got) != 19 {
 		t.Errorf("session 7 has %d ephemerals, want 19", len(got))
 	}
 }
@@ -152,8 +152,8 @@ func TestRecover_LoadsCheckpointAndReplaysLaterRecords(t *testing.T) {
 		records = append(records, history(at+1, 20, want)...)
 		d.log(records...)
 		r, err := d.recover()
-		if err != nil || r.tree.AppliedZxid() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != at || r.tree.Counts() != want.Counts() ||
-			r.tree.ClusterVersion() != schema.MaxClusterVersion {
+		if err != nil || r.Tree.AppliedZxid() != 20 || r.Tree.Digest() != want.Digest() || r.CheckpointZxid != at || r.Tree.Counts() != want.Counts() ||
+			r.Tree.ClusterVersion() != schema.MaxClusterVersion {
 			t.Errorf("checkpoint at %v: recovered %+v, %v; want the latest cluster version", at, r, err)
 		}
 	}
@@ -168,8 +168,8 @@ func TestRecover_KeepsUncommittedRecordsUnapplied(t *testing.T) {
 	digest := want.Digest()
 	d.log(append(records, history(16, 20, want)...)...)
 	r, err := d.recover()
-	if err != nil || r.tree.AppliedZxid() != 15 || r.tree.Digest() != digest || len(r.tail) != 5 || r.tail[0].Entries[0].Zxid != 16 ||
-		r.tail[4].Last() != 20 || r.tail[4].Records[0].Zxid != 20 {
+	if err != nil || r.Tree.AppliedZxid() != 15 || r.Tree.Digest() != digest || len(r.Uncommitted) != 5 || r.Uncommitted[0].Entries[0].Zxid != 16 ||
+		r.Uncommitted[4].Last() != 20 || r.Uncommitted[4].Records[0].Zxid != 20 {
 		t.Fatalf("recovered %+v, %v; want uncommitted records up to zxid 20", r, err)
 	}
 }
@@ -181,7 +181,7 @@ func TestRecover_FailedRecordsOnlyAdvanceTheZxid(t *testing.T) {
 	records = append(records, &schema.Record{Zxid: 4, ClusterVersion: 1, Op: wire.OpGetData, Session: 7, Body: []byte{0, 0, 0, 1, '/', 0}},
 		&schema.Record{Zxid: 5, ClusterVersion: 1, Op: wire.OpCreate, Session: 7, Body: []byte("rubbish")})
 	d.log(records...)
-	if r, err := d.recover(); err != nil || r.tree.AppliedZxid() != 5 || r.tree.Digest() != want.Digest() {
+	if r, err := d.recover(); err != nil || r.Tree.AppliedZxid() != 5 || r.Tree.Digest() != want.Digest() {
 		t.Errorf("recovered %+v, %v; want the tree at zxid 5", r, err)
 	}
 }

@@ -1,10 +1,11 @@
-package replica
+package recovery
 
 import (
 	"errors"
 	"fmt"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -80,7 +81,7 @@ func unpackSession(into map[wire.SessionID]schema.Session) func(id int64, value 
 	return func(id int64, value []byte) error {
 		s, err := schema.UnpackSession(value)
 		if err != nil {
-			return fmt.Errorf("%w: cannot load session 0x%x from the checkpoint: %w", errDamaged, uint64(id), err)
+			return fmt.Errorf("%w: cannot load session 0x%x from the checkpoint: %w", persistence.ErrDamaged, uint64(id), err)
 		}
 		into[wire.SessionID(id)] = *s
 		return nil

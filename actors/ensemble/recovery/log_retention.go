@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"errors"
@@ -14,22 +14,22 @@ import (
 // a returning learner needs no snapshot, if less than this was written since its last record.
 const minRetainedLogBytes = 128 << 20
 
-// retainingLog is a log that is never trimmed to less than minRetainedLogBytes.
-type retainingLog struct {
+// RetainingLog is a log that is never trimmed to less than minRetainedLogBytes.
+type RetainingLog struct {
 	*wal.Log
 	checkpointed atomic.Bool   // there is a checkpoint
 	covered      atomic.Uint64 // the zxid up to which a checkpoint covers the log
 }
 
-func newRetainingLog(m *recovered) *retainingLog {
-	l := &retainingLog{Log: m.log}
-	l.checkpointed.Store(m.checkpoint > 0)
-	l.covered.Store(uint64(m.checkpoint))
+func NewRetainingLog(m *Data) *RetainingLog {
+	l := &RetainingLog{Log: m.Log}
+	l.checkpointed.Store(m.CheckpointZxid > 0)
+	l.covered.Store(uint64(m.CheckpointZxid))
 	return l
 }
 
 // Trim implements txlog.Disk.
-func (l *retainingLog) Trim(below wire.Zxid) error {
+func (l *RetainingLog) Trim(below wire.Zxid) error {
 	l.covered.Store(max(l.covered.Load(), uint64(below-1)))
 	l.checkpointed.Store(true)
 	if below = min(below, l.TrimLimit(minRetainedLogBytes)); below == 0 {
@@ -40,7 +40,7 @@ func (l *retainingLog) Trim(below wire.Zxid) error {
 
 // ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
 // an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
-func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
+func (l *RetainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from <= 1 && l.checkpointed.Load() {
 		return nil, persistence.ErrLogTrimmed
 	}
@@ -54,7 +54,7 @@ func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry
 }
 
 // End implements txlog.Disk.
-func (l *retainingLog) End() wire.Zxid { return end(l.Log) }
+func (l *RetainingLog) End() wire.Zxid { return LogEnd(l.Log) }
 
-// end returns the zxid of the last record that was logged, even if that record has been trimmed.
-func end(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }
+// LogEnd returns the zxid of the last record that was logged, even if that record has been trimmed.
+func LogEnd(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }

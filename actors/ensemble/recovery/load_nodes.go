@@ -1,10 +1,11 @@
-package replica
+package recovery
 
 import (
 	"fmt"
 	"runtime"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -120,7 +121,7 @@ func (p *chunk) decode() error {
 		n := &p.nodes[i]
 		n.path = paths[from:n.pathEnd]
 		if err := n.z.Unpack(p.bytes[begin:n.valueEnd]); err != nil {
-			return fmt.Errorf("%w: cannot load znode %s from the checkpoint: %w", errDamaged, n.path, err)
+			return fmt.Errorf("%w: cannot load znode %s from the checkpoint: %w", persistence.ErrDamaged, n.path, err)
 		}
 		n.digest, begin, from = znode.Digest(n.path, &n.z), n.valueEnd, n.pathEnd
 	}
@@ -131,7 +132,7 @@ func (p *chunk) decode() error {
 func (p *chunk) insert(l *znode.Loader) error {
 	for i := range p.nodes {
 		if n := &p.nodes[i]; !l.AddNodeWithDigest(n.path, &n.z, n.digest) {
-			return fmt.Errorf("%w: the checkpoint contains znode %s, but its parent is missing", errDamaged, n.path)
+			return fmt.Errorf("%w: the checkpoint contains znode %s, but its parent is missing", persistence.ErrDamaged, n.path)
 		}
 	}
 	if cap(p.bytes)+cap(p.paths) > 2*chunkBytes { // do not keep buffers that a very large znode has grown

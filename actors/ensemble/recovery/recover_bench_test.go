@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"fmt"
@@ -23,11 +23,11 @@ func BenchmarkRecover(b *testing.B) {
 	b.ReportAllocs()
 	b.ResetTimer()
 	for b.Loop() {
-		r, err := recoverReplica(&cfg, persistence.Options{}, zerolog.Nop())
+		r, err := Open(&cfg, persistence.Options{}, zerolog.Nop())
 		if err != nil {
 			b.Fatal(err)
 		}
-		if err := r.close(); err != nil {
+		if err := r.Close(); err != nil {
 			b.Fatal(err)
 		}
 	}

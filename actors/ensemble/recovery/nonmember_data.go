@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"cmp"
@@ -15,9 +15,9 @@ var errNoMembership = errors.New("cannot start with ensemble.servers: the data b
 	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
 	"(see 'troupe help membership'). To join as a new server instead, empty dataDir and dataLogDir")
 
-// describeData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
+// DescribeNonMemberData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
 // is true if the server has left an ensemble and still has that ensemble's data.
-func describeData(cfg *config.Config, o persistence.Options, left bool) (c peermsg.NodeInfo, err error) {
+func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool) (c peermsg.NodeInfo, err error) {
 	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return c, err
@@ -39,7 +39,7 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 		return c, err
 	}
 	// Anything beyond an unmodified import means that the server has served standalone.
-	if c.HasData = !c.DataImported || end(log) != held.ImportedZxid; c.HasData {
+	if c.HasData = !c.DataImported || LogEnd(log) != held.ImportedZxid; c.HasData {
 		return c, log.Close()
 	}
 	record, err := metadata.LoadRestoreRecord(cfg.DataDir, o.Files)
@@ -52,7 +52,7 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 func checkNonMember(cfg *config.Config, o persistence.Options) error {
 	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
 	if err == nil {
-		_, err = describeData(cfg, o, stored.HasLeft)
+		_, err = DescribeNonMemberData(cfg, o, stored.HasLeft)
 	}
 	return err
 }

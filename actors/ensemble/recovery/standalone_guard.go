@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"errors"
@@ -15,29 +15,31 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
+	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // A server whose configuration file lists no other server runs standalone. If its data belongs to an ensemble, that is
 // most likely a mistake, such as an empty variable in a template. The other members may still be running, so serving
 // would cause a split brain.
 
-// checkStandalone returns an error if the data shows that it belongs to an ensemble with other servers. cfg is a standalone
+// CheckStandalone returns an error if the data shows that it belongs to an ensemble with other servers. cfg is a standalone
 // configuration.
-func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) error {
+func (r *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error {
 	self := max(cfg.MyID, 1)
-	list, _ := r.tree.Membership()
+	list, _ := r.Tree.Membership()
 	last, err := serverlist.Parse(list)
 	if err != nil {
-		return fmt.Errorf("%w: /zookeeper/config: %w", errDamaged, err)
+		return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
 	}
-	next, err := r.loggedMemberships()
+	next, err := r.LoggedMemberships()
 	if err != nil {
 		return err
 	}
 	if len(next) > 0 {
 		last = next[len(next)-1]
 	}
-	stored := node.StoredIdentity{ClusterID: r.log.ClusterID(), Members: last.QuorumConfig().AllServers()}
+	stored := node.StoredIdentity{ClusterID: r.Log.ClusterID(), Members: last.QuorumConfig().AllServers()}
 	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
 		return err
 	}
@@ -45,7 +47,7 @@ func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) e
 	case ok:
 		return nil
 	case err != nil:
-		return fmt.Errorf("%w: cannot parse the stored list of the ensemble's voters: %w", errDamaged, err)
+		return fmt.Errorf("%w: cannot parse the stored list of the ensemble's voters: %w", persistence.ErrDamaged, err)
 	case len(stored.Members) > 0:
 		return errEnsembleData("whose servers are\n"+last.String(), "these lines")
 	case len(voters) > 0:
@@ -117,9 +119,28 @@ func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {
 	if err := log.Close(); err != nil || ensemble == "" {
 		return err // without a cluster id there is nothing to check, so skip the full recovery
 	}
-	r, err := recoverReplica(cfg, o, zerolog.Nop())
+	r, err := Open(cfg, o, zerolog.Nop())
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.checkStandalone(cfg, o), r.close())
+	return errors.Join(r.CheckStandalone(cfg, o), r.Close())
+}
+
+// LoggedMemberships returns the memberships before and after each change that is logged but not known to be committed.
+func (r *Data) LoggedMemberships() (all []serverlist.Membership, err error) {
+	for _, b := range r.Uncommitted {
+		for i := range b.Records {
+			if b.Records[i].Op != wire.OpChangeServers {
+				continue
+			}
+			lists, err := schema.DecodeMembershipChange(b.Records[i].Body)
+			from, badFrom := serverlist.Parse(lists.OldMembership)
+			to, badTo := serverlist.Parse(lists.NewMembership)
+			if err = errors.Join(err, badFrom, badTo); err != nil {
+				return nil, fmt.Errorf("%w: cannot decode the transaction log at zxid %v: %w", persistence.ErrDamaged, b.Records[i].Zxid, err)
+			}
+			all = append(all, from, to)
+		}
+	}
+	return all, nil
 }

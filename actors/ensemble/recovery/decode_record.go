@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"errors"
@@ -17,9 +17,9 @@ func DecodeRecord(e schema.Entry) (*schema.Record, error) {
 	case errors.Is(err, wire.ErrNewerVersion):
 		return nil, fmt.Errorf("%w: cannot decode the log record at zxid %v: %w", persistence.ErrNewerFormat, e.Zxid, err)
 	case err != nil:
-		return nil, fmt.Errorf("%w: cannot decode the log record at zxid %v: %w", errDamaged, e.Zxid, err)
+		return nil, fmt.Errorf("%w: cannot decode the log record at zxid %v: %w", persistence.ErrDamaged, e.Zxid, err)
 	case r.Zxid != e.Zxid:
-		return nil, fmt.Errorf("%w: the log record stored at zxid %v contains a different zxid, %v", errDamaged, e.Zxid, r.Zxid)
+		return nil, fmt.Errorf("%w: the log record stored at zxid %v contains a different zxid, %v", persistence.ErrDamaged, e.Zxid, r.Zxid)
 	case r.ClusterVersion > schema.MaxClusterVersion:
 		return nil, fmt.Errorf("%w: the log record at zxid %v requires cluster version %d, which this release does not support", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
 	}

@@ -1,4 +1,4 @@
-package replica
+package recovery
 
 import (
 	"errors"
@@ -43,7 +43,7 @@ func Verify(cfg *config.Config, full bool) (v VerifyResult, err error) {
 		// A running server changes its files while they are read, which looks like corruption. Only real corruption
 		// repeats identically.
 		found := errors.Join(err, v.LatentCorruption)
-		if !errors.Is(found, errDamaged) && !errors.Is(found, fs.ErrNotExist) || found.Error() == previous {
+		if !errors.Is(found, persistence.ErrDamaged) && !errors.Is(found, fs.ErrNotExist) || found.Error() == previous {
 			return v, err
 		}
 		previous = found.Error()
@@ -64,7 +64,7 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	if old, _ := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); !held.HasData && (old != nil || len(cfg.Follow) > 0) {
 		return v, nil // nothing to verify: startup would import ZooKeeper's data, which takeover.CheckImport checks
 	}
-	recoverData := recoverReplica
+	recoverData := Open
 	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickSnapshotBytes; !full {
 		recoverData, v.NotVerified = recoverWithoutTree, []string{"the tree's digest", "the log before the last checkpoint"}
 	}
@@ -72,43 +72,43 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	if err != nil {
 		return v, err
 	}
-	v.LastZxid, v.IncompleteCopyZxid = end(r.log), r.copiedUpTo
-	_, err = r.log.LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
+	v.LastZxid, v.IncompleteCopyZxid = LogEnd(r.Log), r.IncompleteCopyZxid
+	_, err = r.Log.LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil && cfg.Ensemble() {
-		err = r.fingerprint()
+		err = r.ComputeFingerprint()
 	}
 	if err == nil && full {
-		v.LatentCorruption = r.log.Scan(0, func(schema.Entry) error { return nil })
+		v.LatentCorruption = r.Log.Scan(0, func(schema.Entry) error { return nil })
 	}
-	if err = errors.Join(err, r.close()); err == nil && cfg.NeedsBootstrap() {
-		if err := checkNonMember(cfg, o); errors.Is(err, errDamaged) {
+	if err = errors.Join(err, r.Close()); err == nil && cfg.NeedsBootstrap() {
+		if err := checkNonMember(cfg, o); errors.Is(err, persistence.ErrDamaged) {
 			return v, err
 		}
 	}
 	return v, err
 }
 
-// recoverWithoutTree is recoverReplica for data whose tree may not fit into memory.
-func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Logger) (*recovered, error) {
+// recoverWithoutTree is Open for data whose tree may not fit into memory.
+func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Logger) (*Data, error) {
 	state, log, found, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, err
 	}
-	r := &recovered{disk: disk{log, state}, copiedUpTo: found.OriginalLastZxid}
+	r := &Data{Files: Files{log, state}, IncompleteCopyZxid: found.OriginalLastZxid}
 	if err := r.verifyChecksums(); err != nil {
-		return nil, errors.Join(err, r.close())
+		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
 }
 
 // verifyChecksums reads the same checkpoint and log records as recovery, which verifies their checksums, but does not
 // build a tree.
-func (r *recovered) verifyChecksums() error {
-	r.checkpoint, _ = r.state.ZxidAndDigest()
-	if err := r.log.CheckSnapshotZxid(r.checkpoint); err != nil {
+func (r *Data) verifyChecksums() error {
+	r.CheckpointZxid, _ = r.Snapshot.ZxidAndDigest()
+	if err := r.Log.CheckSnapshotZxid(r.CheckpointZxid); err != nil {
 		return err
 	}
-	if err := r.state.LoadZeroCopy(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
+	if err := r.Snapshot.LoadZeroCopy(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
 		return err
 	}
 	return r.read(func(decodedEntry, int) error { return nil })
@@ -120,22 +120,22 @@ func VerifyCheckpoint(dir string) (wire.Zxid, error) {
 	if err != nil {
 		return 0, err
 	}
-	r := &recovered{disk: disk{state: state}}
+	r := &Data{Files: Files{Snapshot: state}}
 	err = r.loadCheckpoint()
-	return r.checkpoint, errors.Join(err, state.Close())
+	return r.CheckpointZxid, errors.Join(err, state.Close())
 }
 
 // loadCheckpoint builds the tree from the checkpoint.
-func (r *recovered) loadCheckpoint() error {
-	zxid, digest := r.state.ZxidAndDigest()
-	r.checkpoint = zxid
-	l, err := load(r.state)
+func (r *Data) loadCheckpoint() error {
+	zxid, digest := r.Snapshot.ZxidAndDigest()
+	r.CheckpointZxid = zxid
+	l, err := load(r.Snapshot)
 	if err != nil {
 		return err
 	}
-	r.tree = l.Tree(zxid, r.state.ClusterVersion())
-	if zxid > 0 && r.tree.Digest() != digest {
-		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x", errDamaged, zxid, digest, r.tree.Digest())
+	r.Tree = l.Tree(zxid, r.Snapshot.ClusterVersion())
+	if zxid > 0 && r.Tree.Digest() != digest {
+		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x", persistence.ErrDamaged, zxid, digest, r.Tree.Digest())
 	}
 	return nil
 }

@@ -1,0 +1,31 @@
+package recovery
+
+import (
+	"github.com/cespare/xxhash/v2"
+
+	"troupe/wire"
+)
+
+// ComputeFingerprint stores the last zxid and the hashes of the first and last record in r.Fingerprint, if the server has only
+// ever run standalone. Servers compare these to find out whether their standalone logs are the same.
+func (r *Data) ComputeFingerprint() (err error) {
+	if LogEnd(r.Log) == 0 || r.Log.ClusterID() != "" || r.Imported {
+		return nil
+	}
+	f := &r.Fingerprint
+	f.Zxid = LogEnd(r.Log)
+	hash := func(z wire.Zxid) (uint64, error) {
+		if z <= r.Log.TrimmedZxid() {
+			return 0, nil
+		}
+		entries, err := r.Log.Read(z, 1)
+		if err != nil || len(entries) == 0 {
+			return 0, err
+		}
+		return xxhash.Sum64(entries[0].Data), nil
+	}
+	if f.FirstRecordHash, err = hash(1); err == nil {
+		f.LastRecordHash, err = hash(f.Zxid)
+	}
+	return err
+}

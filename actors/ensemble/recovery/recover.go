@@ -1,0 +1,137 @@
+package recovery
+
+import (
+	"errors"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"troupe/actors/config"
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/inject"
+	"troupe/cluster/quorum"
+	"troupe/cluster/zab"
+	"troupe/persistence"
+	"troupe/persistence/snapshot"
+	"troupe/persistence/wal"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// Files are the WAL and snapshot files that are open between two restarts of the replica.
+type Files struct {
+	Log      *wal.Log
+	Snapshot *snapshot.Snapshot
+}
+
+// Data is a server's state, rebuilt from disk.
+type Data struct {
+	Files
+	Tree               *znode.Tree
+	CheckpointZxid     wire.Zxid              // the last record in the checkpoint
+	Replayed           int                    // number of records replayed after the checkpoint
+	Took               time.Duration          // time for the whole recovery
+	ReplayTook         time.Duration          // time for replaying the log
+	ContainerAgeBase   int64                  // earliest time from which never-used containers age, in Unix ms
+	Uncommitted        []*zab.Batch           // records at the end of the log that are not known to be committed
+	IncompleteCopyZxid wire.Zxid              // set if the files are an incomplete copy of a running server's data
+	Imported           bool                   // the data began as an import from Apache ZooKeeper or a backup
+	ImportedZxid       wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
+	Fingerprint        peermsg.LogFingerprint // identifies the log if only a standalone server has written it
+	StaticQuorum       quorum.Config          // the quorum rule under a static membership, including former voters
+	QuorumRules        []string               // the quorum rules that this server has used and persisted
+}
+
+// Open opens the files, and rebuilds the tree from the checkpoint and the records after
+// it that are known to be committed. Later records are kept until a leader commits them.
+func Open(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*Data, error) {
+	started := time.Now()
+	state, txlog, found, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, o)
+	if err != nil {
+		return nil, err
+	}
+	r := &Data{Files: Files{txlog, state}, IncompleteCopyZxid: found.OriginalLastZxid}
+	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	taken, _ := txlog.ImportStatus()
+	r.Imported, r.ImportedZxid = taken || info.ImportedZxid != 0, info.ImportedZxid
+	if r.ContainerAgeBase, err = txlog.ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	if r.Replayed, err = r.loadAndReplay(); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	r.Imported = r.Imported || IsImported(r.Tree)
+	if r.ImportedZxid == 0 {
+		r.ImportedZxid = importedZxid(r.Tree)
+	}
+	r.Imported = r.Imported || r.ImportedZxid != 0
+	r.Took = time.Since(started)
+	warnOfCopy(found, LogEnd(txlog), log)
+	e := log.Info().Str("code", "recovered")
+	if found.DroppedBytes > 0 {
+		e = log.Warn().Str("code", "wal_tail_dropped").Stringer("tail", found.Tail).Int64("dropped_bytes", found.DroppedBytes)
+	}
+	e.Stringer("zxid", r.Tree.AppliedZxid()).Stringer("checkpoint", r.CheckpointZxid).Int("replayed", r.Replayed).Int("uncommitted", len(r.Uncommitted)).
+		Int("znodes", r.Tree.Counts().Nodes).Int("sessions", r.Tree.Counts().Sessions).
+		Dur("took_ms", r.Took).Msg("state recovered")
+	return r, nil
+}
+
+// Close closes the files.
+func (d *Files) Close() error { return errors.Join(d.Log.Close(), d.Snapshot.Close()) }
+
+// loadAndReplay loads the checkpoint and replays the log.
+func (r *Data) loadAndReplay() (replayed int, err error) {
+	zxid, _ := r.Snapshot.ZxidAndDigest()
+	if err := r.Log.CheckSnapshotZxid(zxid); err != nil {
+		return 0, err
+	}
+	if err := r.loadCheckpoint(); err != nil {
+		return 0, err
+	}
+	started := time.Now()
+	defer func() { r.ReplayTook = time.Since(started) }()
+	return r.replay()
+}
+
+// replay applies the records after the checkpoint, and collects those that are not known to be committed.
+func (r *Data) replay() (n int, err error) {
+	var events []znode.Event
+	committed := r.Log.CommittedZxid()
+	err = pipeline(r.read, func(e *decodedEntry) error {
+		if e.Zxid > committed {
+			r.Uncommitted = append(r.Uncommitted, &zab.Batch{Records: []schema.Record{*e.record}, Entries: []schema.Entry{e.Entry}})
+			return nil
+		}
+		txn, _ := znode.Evaluate(r.Tree, e.record)
+		events = r.Tree.ApplyTxn(e.record, &txn, events[:0])
+		n++
+		return nil
+	})
+	return n, err
+}
+
+// decodedEntry is a log entry with its decoded record, ready to be replayed during recovery.
+type decodedEntry struct {
+	schema.Entry
+	record *schema.Record
+}
+
+// read reads and decodes the records after the checkpoint.
+func (r *Data) read(hand func(decodedEntry, int) error) error {
+	committed := r.Log.CommittedZxid()
+	return r.Log.Scan(r.CheckpointZxid+1, func(e schema.Entry) error {
+		rec, err := DecodeRecord(e)
+		if err != nil {
+			return err
+		}
+		if len(e.Data) < batchBytes || e.Zxid > committed { // leave large committed requests encoded: a decoded multi is several times larger
+			rec.Request, rec.DecodeErr = wire.DecodeRequest(rec.Op, rec.Body)
+		}
+		return hand(decodedEntry{e, rec}, len(e.Data))
+	})
+}
