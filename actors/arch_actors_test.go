@@ -134,7 +134,7 @@ func TestArch_SupervisionTreeMatchesDoc(t *testing.T) {
 	openSession(t, e.servers[e.leader()])
 	spawned := map[string]bool{}
 	for _, s := range e.servers {
-		for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
+		for _, shard := range s.current().system.ProcessRegistry.LocalPIDs.LocalPIDs {
 			for _, id := range shard.Keys() {
 				var kinds []string
 				for part := range strings.SplitSeq(id, "/") {

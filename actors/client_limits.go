@@ -38,13 +38,13 @@ func newAdmission(cfg *config.Config, log zerolog.Logger) *admission.Controller 
 }
 
 // Admission returns the admission controller, which tracks each client's resource use.
-func (s *Server) Admission() *admission.Controller { return admission.ControllerOf(s.system) }
+func (s *Server) Admission() *admission.Controller { return admission.ControllerOf(s.current().system) }
 
 // ReloadLimits applies the weights, rate limits and connection limits of a configuration. Lowering a connection limit
 // closes no connection.
 func (s *Server) ReloadLimits(next *config.Config) {
 	s.Admission().SetPolicy(next.Fairness)
-	s.system.Root.Send(s.root, &gateway.SetLimits{PerAddress: next.MaxClientCnxns, Total: next.MaxCnxns})
+	s.send(&gateway.SetLimits{PerAddress: next.MaxClientCnxns, Total: next.MaxCnxns})
 }
 
 // SampleWatches returns the most watched paths. The result also has the ACLs that decide who may see these paths, and
@@ -81,10 +81,10 @@ func (s *Server) usageForPeers() json.RawMessage {
 
 // PeerUsage asks another member for its busiest clients and paths.
 func (s *Server) PeerUsage(ctx context.Context, id wire.ServerID) (u admission.Usage, err error) {
-	if s.network == nil {
+	if s.current().network == nil {
 		return u, errors.New("cannot ask other servers for their busiest clients: this server is standalone")
 	}
-	b, err := s.network.FetchClientUsage(ctx, id)
+	b, err := s.current().network.FetchClientUsage(ctx, id)
 	if err == nil {
 		err = json.Unmarshal(b, &u)
 	}
@@ -105,7 +105,7 @@ func (s *Server) EndSession(id wire.SessionID, within time.Duration) (found bool
 		case !session.Exists:
 			return end == nil, nil
 		case end != nil:
-			s.system.Root.Send(s.root, end)
+			s.send(end)
 			end = nil
 		}
 	}

@@ -17,10 +17,10 @@ import (
 
 // find returns the PID of a server's actor of the given kind.
 func (s *Server) find(kind string) *actor.PID {
-	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
+	for _, shard := range s.current().system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		for _, id := range shard.Keys() {
 			if supervise.ActorKind(id) == kind {
-				return actor.NewPID(s.system.Address(), id)
+				return actor.NewPID(s.current().system.Address(), id)
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func (e *ensemble) describe(i int) *responder.TreeStats {
 	if pid == nil {
 		return nil
 	}
-	d, err := e.servers[i].system.Root.RequestFuture(pid, &tree.GetStats{}, time.Second).Result()
+	d, err := e.servers[i].current().system.Root.RequestFuture(pid, &tree.GetStats{}, time.Second).Result()
 	if err != nil {
 		return nil
 	}

@@ -8,6 +8,6 @@ import "troupe/actors/inject"
 // gateway.
 func (s *Server) Crash(kind, reason string) {
 	for _, pid := range s.pids(kind) {
-		s.system.Root.Send(pid, &inject.Crash{Reason: reason})
+		s.current().system.Root.Send(pid, &inject.Crash{Reason: reason})
 	}
 }

@@ -38,7 +38,7 @@ func (s *Server) findLeaderActors() (*leaderActors, error) {
 
 // requestActor sends a request to an actor and waits for the reply. An actor that is stopping does not reply.
 func requestActor[A any](l *leaderActors, who *actor.PID, question any) (answer A, err error) {
-	a, err := l.system.Root.RequestFuture(who, question, localRequestTimeout).Result()
+	a, err := l.current().system.Root.RequestFuture(who, question, localRequestTimeout).Result()
 	answer, ok := a.(A)
 	if err != nil || !ok {
 		return answer, ErrNotLeading
@@ -83,7 +83,7 @@ func (s *Server) Reap(now time.Time, neverUsed time.Duration) error {
 		if err != nil {
 			return err
 		}
-		l.system.Root.Send(l.leader, due)
+		l.current().system.Root.Send(l.leader, due)
 		for after := before; after.AppliedZxid == before.AppliedZxid; time.Sleep(time.Millisecond) {
 			if after, err = requestActor[*responder.TreeStats](l, l.tree, &tree.GetStats{}); err != nil {
 				return err

@@ -17,6 +17,6 @@ func (s *Server) Enter(from netip.AddrPort, ids []wire.ID) (net.Conn, error) {
 	default:
 	}
 	near, far := net.Pipe()
-	s.system.Root.Send(s.root, &gateway.AcceptInProcess{Conn: &gateway.InProcessConn{Conn: far, ClientAddr: from, IDs: ids}})
+	s.send(&gateway.AcceptInProcess{Conn: &gateway.InProcessConn{Conn: far, ClientAddr: from, IDs: ids}})
 	return near, nil
 }

@@ -12,9 +12,9 @@ import (
 // Mailboxes returns the number of actors and of queued messages, for each kind of actor.
 func (s *Server) Mailboxes() map[string]metrics.Mailboxes {
 	all, count := make(map[string]metrics.Mailboxes), new(supervise.MailboxProbe)
-	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
+	for _, shard := range s.current().system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		shard.IterCb(func(id string, v any) {
-			if id != s.root.Id && !strings.HasPrefix(id, s.root.Id+"/") {
+			if id != s.current().root.Id && !strings.HasPrefix(id, s.current().root.Id+"/") {
 				return // an internal actor of Proto.Actor
 			}
 			if p, ok := v.(*actor.ActorProcess); ok {

@@ -24,7 +24,7 @@ func TestServer_MailboxesCountQueuedMessages(t *testing.T) {
 	world.Halt()
 	defer world.Resume()
 	for range 100 {
-		s.system.Root.Send(s.root, &gateway.Ping{})
+		s.send(&gateway.Ping{})
 	}
 	all := s.Mailboxes()
 	if got := all["server"]; got.Actors != 1 || got.QueuedMessages < 99 || got.MaxQueueLength != got.QueuedMessages {

@@ -27,7 +27,7 @@ func (s *Server) Shed(percent int) (connections int) {
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	all = all[:(len(all)*min(max(percent, 0), 100)+99)/100]
 	for _, pid := range all {
-		s.system.Root.Send(pid, &session.Close{Reason: disconnects.NewError(reasonRebalancing)})
+		s.current().system.Root.Send(pid, &session.Close{Reason: disconnects.NewError(reasonRebalancing)})
 	}
 	return len(all)
 }
@@ -42,18 +42,18 @@ func (s *Server) RequestLead() { s.tellPeer(&peer.RequestLeadership{}) }
 // TransferLeadership asks the leader to transfer leadership to the given voter. It does not wait: callers poll the
 // ensemble's health report for the outcome.
 func (s *Server) TransferLeadership(to wire.ServerID) {
-	s.system.Root.Send(s.root, &role.TransferLeadership{To: to})
+	s.send(&role.TransferLeadership{To: to})
 }
 
 // Finalize finalizes an upgrade: it asks the leader to activate the latest cluster version, even if the configuration
 // holds the version back. It does not wait: callers poll the ensemble's health report for the outcome.
 func (s *Server) Finalize() {
-	s.system.Root.Send(s.root, &sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest()}})
+	s.send(&sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest()}})
 }
 
 func (s *Server) tellPeer(m any) {
 	for _, pid := range s.pids("peer") {
-		s.system.Root.Send(pid, m)
+		s.current().system.Root.Send(pid, m)
 	}
 }
 
@@ -61,7 +61,7 @@ func (s *Server) tellPeer(m any) {
 // changes (hold, resume). It returns "" once the request is applied. Otherwise it returns the reason why the request is
 // still pending, and the caller retries.
 func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why string, err error) {
-	answer, err := s.system.Root.RequestFuture(s.root, &replica.MembershipRequest{Request: w}, within).Result()
+	answer, err := s.request(&replica.MembershipRequest{Request: w}, within).Result()
 	if err != nil {
 		return "", fmt.Errorf("the server has not answered the membership request within %v: %w", within, err)
 	}

@@ -87,7 +87,7 @@ func TestPanic_InTheClientListenerStopsTheServerImmediately(t *testing.T) {
 	s := start(t, testConfig(t))
 	suspended := 0
 	for _, pid := range s.pids("replica") {
-		if p, ok := s.system.ProcessRegistry.Get(pid); ok {
+		if p, ok := s.current().system.ProcessRegistry.Get(pid); ok {
 			p.SendSystemMessage(pid, &actor.SuspendMailbox{})
 			suspended++
 		}

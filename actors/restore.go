@@ -20,10 +20,10 @@ const restoreTimeout = time.Minute
 // server continues. Clients are disconnected and get new sessions. Nothing changes until the whole snapshot has been
 // read.
 func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
-	if s.config.Ensemble() {
+	if s.current().config.Ensemble() {
 		return 0, errors.New("only a standalone server can restore a snapshot online: in an ensemble, the leader would overwrite the restored data")
 	}
-	state, log := s.state.Load(), s.txlog.Load()
+	state, log := s.current().state.Load(), s.current().txlog.Load()
 	if state == nil {
 		return 0, ErrNotServing
 	}
@@ -42,12 +42,12 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	accepted, current := log.Epochs()
 	r.MaxClientSeenZxid = max(r.Zxid, log.LastZxid(), log.TrimmedZxid())
 	r.AcceptedEpoch = max(accepted, current, r.MaxClientSeenZxid.Epoch())
-	at, finish, err := r.Replace(s.config, s.files)
+	at, finish, err := r.Replace(s.current().config, s.current().files)
 	if err != nil {
 		return 0, err
 	}
 	for _, pid := range s.pids("replica") {
-		s.system.Root.Send(pid, &peer.RestartFromSnapshot{Finish: finish})
+		s.current().system.Root.Send(pid, &peer.RestartFromSnapshot{Finish: finish})
 	}
 	return at, s.awaitRestored(at)
 }

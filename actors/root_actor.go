@@ -28,7 +28,7 @@ type (
 // root is the server's root actor. It tells the gateway (the client listener) which of the replica's actors serve
 // clients, again after each restart of the replica, and it shuts the server down.
 type root struct {
-	server                 *Server
+	server                 *instance
 	log                    zerolog.Logger
 	replica                replica.Options
 	gateway                gateway.Options

@@ -2,9 +2,7 @@ package actors
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -18,22 +16,17 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/replica"
-	"troupe/actors/ensemble/resolver"
 	"troupe/actors/inject"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
-	"troupe/persistence/snapshot"
-	"troupe/persistence/wal"
 	"troupe/wire"
 )
 
 // stopTimeout is how long Stop waits for a graceful shutdown.
 const stopTimeout = 10 * time.Second
 
-// Options are what a server needs besides its configuration.
+// Options are what a server needs besides its configuration. The zero value gives a complete server that logs nothing.
 type Options struct {
 	Log         zerolog.Logger
 	Persistence persistence.Options // the zero value uses real files; NoSync is set from the configuration
@@ -45,117 +38,58 @@ type Options struct {
 	// World and Dial let tests replace the wall clock and the connections to peers. If nil, the real ones are used.
 	World *inject.TestControl
 	Dial  func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error)
-	// Words creates the handler for four-letter words.
+	// Words, if not nil, creates the handler for four-letter words. A caller that sets it gets only the actors, and does
+	// the rest itself: it prepares the data directories, calls ServeAdmin, and starts a self-managed server again after
+	// Err has returned replica.ErrRestartAsMember.
 	Words func(*config.Config, *metrics.Registry) session.FourLetterWords
 }
 
 // Server is a running server.
 type Server struct {
-	system    *actor.ActorSystem
-	root      *actor.PID
-	network   *link.Network // nil for a standalone server
-	addr      net.Addr
-	secure    net.Addr // nil without a TLS-only port
-	recovered chan struct{}
-	serving   chan struct{}
-	done      chan struct{}
-	gone      chan struct{}
-	stopOnce  sync.Once
-	err       error // set before done is closed
-	state     atomic.Pointer[snapshot.Snapshot]
-	txlog     atomic.Pointer[wal.Log]
-	config    *config.Config
-	files     persistence.Options
+	*lifecycle
+	instance atomic.Pointer[instance] // replaced when a self-managed server restarts with another identity
+	stopOnce sync.Once
+	stopping chan struct{} // closed by Stop
 }
 
 // Start opens the server's ports, and recovers the data in the background. The client port accepts connections
-// immediately. Start fails only if it cannot listen.
+// immediately.
+//
+// With the zero Options it runs what 'troupe server' runs. It creates and locks the data directories, finishes an
+// interrupted restore, and serves the four-letter words, the admin server, the metrics and the audit log as cfg says.
+// It handles no signals, does not reload the configuration, and leaves the Go runtime's settings alone.
 func Start(cfg *config.Config, o Options) (*Server, error) {
-	s := &Server{recovered: make(chan struct{}), serving: make(chan struct{}), done: make(chan struct{}), gone: make(chan struct{}),
-		system: actor.NewActorSystem(actor.WithDeadLetterThrottleCount(1),
-			actor.WithDeadLetterThrottleInterval(10*time.Millisecond), actor.WithDeadLetterRequestLogging(false),
-			actor.WithLoggerFactory(supervise.LoggerFactory(o.Log)))}
-	if o.Audit != nil {
-		s.system.Extensions.Register(&tree.Auditor{OnRecord: o.Audit})
-	}
-	control := newAdmission(cfg, o.Log)
-	s.system.Extensions.Register(control)
-	if o.World != nil {
-		s.system.Extensions.Register(o.World)
-	}
-	network, err := listen(s.system, cfg, o) // open the quorum port first, since an open client port signals that the server has started
-	if err != nil {
-		s.system.Shutdown()
-		return nil, err
-	}
-	own := *cfg
-	ports, err := openClientPorts(&own, o.Log)
-	if err != nil {
-		if network != nil {
-			network.Close()
+	s := &Server{stopping: make(chan struct{})}
+	if o.Words == nil {
+		if err := s.startEmbedded(*cfg, o); err != nil {
+			return nil, err
 		}
+		return s, nil
+	}
+	only, err := s.startInstance(cfg, o)
+	if err != nil {
 		return nil, err
 	}
-	s.addr, s.secure = ports.addrs()
-	o.Persistence.NoSync = !cfg.ForceSync
-	s.config, s.files = &own, o.Persistence
-	registry := metrics.NewRegistry()
-	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveWALAppend, registry.ObserveCheckpoint, s.opened
-	r := &root{server: s, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
-		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter},
-		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own, FourLetterWords: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
-	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
-	shared.enter()
-	s.root, err = s.system.Root.SpawnNamed(props, "server")
-	if err != nil {
-		shared.leave()
-		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
-	}
-	if s.network = network; network != nil {
-		network.SetClientUsageHandler(s.usageForPeers)
-	}
+	s.lifecycle = only.lifecycle
 	return s, nil
 }
 
-// listen opens the quorum port, which a standalone server does not need.
-func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*link.Network, error) {
-	if !cfg.Ensemble() {
-		return nil, nil
-	}
-	security, err := security(cfg, options.Log)
-	if err != nil {
-		return nil, err
-	}
-	self := cfg.Self()
-	o := link.NetworkOptions{System: system, Self: cfg.MyID, Security: security, Log: options.Log, PeerTimeout: cfg.PeerTimeout, Dial: options.Dial, SelfManaged: cfg.Gather.Enabled(),
-		NoServerID: cfg.Gather.Enabled() && cfg.MyID == 0, Bind: cfg.BindAddress(), IPv4Only: cfg.Keeper.RaftIPv4, Addresses: make(map[wire.ServerID]string)}
-	for _, s := range cfg.OtherServers() {
-		o.Addresses[s.ID] = s.QuorumAddress()
-	}
-	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
-	if o.SelfManaged { // with discovery, use the advertised address, since the stored one may be outdated
-		o.FallBackToAnyPort = cfg.NeedsBootstrap() && cfg.Gather.IsPortAmbiguous()
-		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
-	}
-	if ip := net.ParseIP(self.Host); ip != nil && !ip.IsUnspecified() && len(self.More) == 0 {
-		o.LocalAddress = self.Host
-	}
-	return link.Listen(o)
+func (s *Server) current() *instance { return s.instance.Load() }
+
+// send sends a message to the root actor.
+func (s *Server) send(message any) {
+	in := s.current()
+	in.system.Root.Send(in.root, message)
 }
 
-// security returns how peers are authenticated: by certificates, by the quorum secret, or only by address.
-func security(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
-	switch {
-	case cfg.QuorumTLS != nil:
-		return certificateSecurity(cfg.QuorumTLS, log)
-	case len(cfg.QuorumSecret) > 0:
-		return secretSecurity(cfg)
-	}
-	return link.AuthByAddress(), nil
+// request sends a message to the root actor, and returns the future of its reply.
+func (s *Server) request(message any, timeout time.Duration) *actor.Future {
+	in := s.current()
+	return in.system.Root.RequestFuture(in.root, message, timeout)
 }
 
 // Addr returns the address of the client port.
-func (s *Server) Addr() net.Addr { return s.addr }
+func (s *Server) Addr() net.Addr { return s.current().addr }
 
 // Recovered is closed once the snapshot and the WAL are loaded. After that, an ensemble member waits only for its
 // peers.
@@ -176,7 +110,10 @@ func (s *Server) Err() error { return s.err }
 // Stop shuts the server down gracefully: it disconnects clients, completes pending disk writes and closes the files. It
 // waits at most ten seconds.
 func (s *Server) Stop() {
-	s.stopOnce.Do(func() { s.system.Root.Send(s.root, &stop{}) })
+	s.stopOnce.Do(func() {
+		close(s.stopping)
+		s.send(&stop{})
+	})
 	select {
 	case <-s.done:
 	case <-time.After(stopTimeout):
@@ -191,14 +128,14 @@ func (s *Server) Lives(within time.Duration) bool {
 		return true
 	default:
 	}
-	_, err := s.system.Root.RequestFuture(s.root, &gateway.Ping{}, within).Result()
+	_, err := s.request(&gateway.Ping{}, within).Result()
 	return err == nil
 }
 
 // Describe returns the data tree's statistics. If lists is true, they include all sessions and watches. The result is
 // nil while the server is not serving.
 func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStats, error) {
-	answer, err := s.system.Root.RequestFuture(s.root, &tree.GetStats{IncludeLists: lists}, within).Result()
+	answer, err := s.request(&tree.GetStats{IncludeLists: lists}, within).Result()
 	if err != nil {
 		return nil, fmt.Errorf("the server's data tree statistics could not be read within %v: %w", within, err)
 	}
@@ -208,10 +145,11 @@ func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStat
 
 // pids returns the PIDs of all actors of a kind.
 func (s *Server) pids(kind string) (pids []*actor.PID) {
-	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
+	system := s.current().system
+	for _, shard := range system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		shard.IterCb(func(id string, _ any) {
 			if supervise.ActorKind(id) == kind {
-				pids = append(pids, actor.NewPID(s.system.Address(), id))
+				pids = append(pids, actor.NewPID(system.Address(), id))
 			}
 		})
 	}

@@ -18,31 +18,25 @@ var ErrNotServing = errors.New("this server is not serving clients")
 // Snapshot returns a consistent snapshot of everything that this server has applied. The server keeps running while it
 // is read. The caller must close it.
 func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
-	answer, err := s.system.Root.RequestFuture(s.root, &tree.SaveCheckpoint{}, within).Result()
+	answer, err := s.request(&tree.SaveCheckpoint{}, within).Result()
 	if err != nil {
 		return nil, fmt.Errorf("cannot take a snapshot: the server did not finish writing its data to disk within %v: %w", within, err)
 	}
 	if _, saved := answer.(*tree.CheckpointSaved); !saved {
 		return nil, ErrNotServing
 	}
-	return s.state.Load().Export()
+	return s.current().state.Load().Export()
 }
 
 // Save requests a checkpoint of everything that this server has applied, and does not wait for it.
-func (s *Server) Save() { s.system.Root.RequestFuture(s.root, &tree.SaveCheckpoint{}, time.Minute) }
+func (s *Server) Save() { s.request(&tree.SaveCheckpoint{}, time.Minute) }
 
 // Log returns the first and last zxid in this server's WAL. Both are 0 if it is empty.
 func (s *Server) Log() (first, last wire.Zxid) {
-	if l := s.txlog.Load(); l != nil && l.LastZxid() != 0 {
+	if l := s.current().txlog.Load(); l != nil && l.LastZxid() != 0 {
 		return l.TrimmedZxid() + 1, l.LastZxid()
 	}
 	return 0, 0
-}
-
-// opened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
-func (s *Server) opened(state *snapshot.Snapshot, log *wal.Log) {
-	s.state.Store(state)
-	s.txlog.Store(log)
 }
 
 // Recent returns the WAL up to the last applied transaction, for reading while the server runs. All its entries are
@@ -53,7 +47,7 @@ func (s *Server) Recent(within time.Duration) (*wal.CommittedLog, error) {
 		return nil, err
 	}
 	defer e.Close()
-	log := s.txlog.Load().CommittedLog(e.Zxid())
+	log := s.current().txlog.Load().CommittedLog(e.Zxid())
 	log.Digest, err = takeover.DataDigest(e)
 	return log, err
 }

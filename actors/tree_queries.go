@@ -36,7 +36,7 @@ func (s *Server) Measure(from uint32, limit int, within time.Duration) (*respond
 // queryTree sends a query to the tree actor, and waits for the reply. While the server is not serving, the root actor
 // sends the query back unanswered, and queryTree returns ErrNotServing.
 func queryTree[T any](s *Server, question any, within time.Duration) (answer T, err error) {
-	got, err := s.system.Root.RequestFuture(s.root, question, within).Result()
+	got, err := s.request(question, within).Result()
 	if err != nil {
 		return answer, fmt.Errorf("the server could not read its znodes and sessions within %v: %w", within, err)
 	}

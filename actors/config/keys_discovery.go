@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/config/serverlist"
 	"troupe/actors/properties"
+	"troupe/cluster/quorum"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -134,11 +135,7 @@ func (p *parser) checkDiscovery() {
 		}
 	}
 	c.Reconfig, c.NeverAlone, c.QuorumListenOnAllIPs = true, true, !c.Gather.bindsAdvertisedAddress()
-	for i := range c.Servers { // the file's client ports override the stored ones
-		if s := &c.Servers[i]; s.ID == c.MyID {
-			s.ClientAddress, s.ClientPort, s.SecureAddress, s.SecurePort = c.ClientAddress, c.ClientPort, p.tls.secure.Address, p.tls.secure.Port
-		}
-	}
+	c.overrideOwnClientPorts(p.tls.secure.Address, p.tls.secure.Port)
 	if _, ok := p.entries["ensemble.replaceAfter"]; !ok {
 		c.Gather.ReplaceAfter = 10 * time.Minute
 	}
@@ -187,18 +184,43 @@ func (p *parser) readMembership() {
 	if !ok || p.cfg.DataDir == "" {
 		return
 	}
-	m, err := metadata.MembershipOf(p.cfg.DataDir, nil)
+	if isMember, err := p.cfg.loadMembership(); err != nil {
+		p.refuse(e, err.Error())
+	} else if !isMember {
+		p.cfg.MyID = wire.Nobody // a leftover myid file must not apply
+	}
+}
+
+// loadMembership applies the stored membership, if this server is a member of an ensemble.
+func (c *Config) loadMembership() (isMember bool, err error) {
+	m, err := metadata.MembershipOf(c.DataDir, nil)
 	if errors.Is(err, persistence.ErrDamaged) {
 		err = nil // the replica detects the same corruption at startup, and repairs it
 	}
-	placed := m.ServerID != 0 && (!m.HasLeft || p.cfg.TrustEmpty)
-	if err == nil && placed {
-		err = p.cfg.SetMembership(m)
+	if err != nil || m.ServerID == 0 || m.HasLeft && !c.TrustEmpty {
+		return false, err
 	}
-	if err != nil {
-		p.refuse(e, err.Error())
-	} else if !placed {
-		p.cfg.MyID = wire.Nobody // a leftover myid file must not apply
+	return true, c.SetMembership(m)
+}
+
+// ReloadMembership reads the id and the members of a self-managed server from its data directory again. It does
+// nothing for other servers.
+func (c *Config) ReloadMembership() error {
+	if !c.Gather.Enabled() {
+		return nil
+	}
+	c.MyID, c.Servers, c.Groups, c.Gather.lastID, c.Gather.held = 0, nil, quorum.Groups{}, 0, false
+	_, err := c.loadMembership()
+	c.overrideOwnClientPorts(c.Secure.Address, c.Secure.Port)
+	return err
+}
+
+// overrideOwnClientPorts replaces the client ports in this server's stored line with the configured ones.
+func (c *Config) overrideOwnClientPorts(secureAddress string, securePort int) {
+	for i := range c.Servers {
+		if s := &c.Servers[i]; s.ID == c.MyID {
+			s.ClientAddress, s.ClientPort, s.SecureAddress, s.SecurePort = c.ClientAddress, c.ClientPort, secureAddress, securePort
+		}
 	}
 }
 

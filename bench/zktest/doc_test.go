@@ -36,8 +36,8 @@ func TestDoc_EveryExampleLineAppearsInATest(t *testing.T) {
 	}
 }
 
-// TestImport_WorksFromAnotherModule: another module can import this package through a replace directive. With
-// TROUPE_LONG, that module's test is also run. It is slow, because all of Troupe is compiled again under the replaced
+// TestImport_WorksFromAnotherModule: another module can import this package, and embed a server with actors.Start,
+// through a replace directive. With TROUPE_LONG, that module's tests are also run. It is slow, because all of Troupe is compiled again under the replaced
 // module's version.
 func TestImport_WorksFromAnotherModule(t *testing.T) {
 	t.Parallel()
@@ -50,7 +50,12 @@ func TestImport_WorksFromAnotherModule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"go.sum": string(sums), "app_test.go": `package app
+	embedding, err := os.ReadFile(filepath.Join(troupe, "actors", "example_test.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	embeddingTest := strings.NewReplacer("package actors_test", "package app", "ExampleStart", "Example").Replace(string(embedding))
+	for name, text := range map[string]string{"go.sum": string(sums), "embedding_test.go": embeddingTest, "app_test.go": `package app
 
 import (
 	"testing"

@@ -18,15 +18,14 @@ import (
 
 	"troupe/actors/clientconn/gateway"
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
-	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/connectivity"
-	"troupe/cmd/troupe/datadir"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/persistence"
@@ -135,7 +134,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := checkWritable(cfg, unix.Access); err != nil {
 		return err
 	}
-	if backup.RestoreActivationPending(cfg) {
+	if datadir.RestoreActivationPending(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
 		// ErrDamaged concerns the server's own data files, which checkData examines next.

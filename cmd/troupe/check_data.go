@@ -11,10 +11,9 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 )
 
@@ -62,7 +61,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 // checkWritable returns an error if this user may not write an existing file or directory that every start writes, as
 // after a start by root. Recovery on a read-only view cannot notice that. The callback is access(2).
 func checkWritable(cfg *config.Config, access func(path string, mode uint32) error) error {
-	paths := []string{daemon.PidFilePath(cfg.DataDir)}
+	paths := []string{datadir.PidFilePath(cfg.DataDir)}
 	if d, err := persistence.LocateActiveDirs(cfg.DataDir, cfg.DataLogDir, persistence.Options{}); err == nil { // checkData reports the error
 		paths = append(paths, d.Log, filepath.Join(d.Log, "LOCK"), d.Snapshot, filepath.Join(d.Snapshot, "LOCK"))
 	}

@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
-	"troupe/cmd/troupe/daemon"
+	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/ports"
 )
 
@@ -57,7 +57,7 @@ func (a listenAddress) clashes(b listenAddress) bool {
 
 // checkPorts returns an error if a port that the start needs is used twice, or by an unrelated process.
 func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error {
-	own, running, _ := daemon.LockHolder(cfg.DataDir) // a lock that can't be read counts as free
+	own, running, _ := datadir.LockHolder(cfg.DataDir) // a lock that can't be read counts as free
 	all := listenAddresses(cfg)
 	for i, a := range all {
 		var problem string

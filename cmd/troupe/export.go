@@ -11,10 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 )
 
@@ -79,7 +78,7 @@ func newExport() *cobra.Command {
 }
 
 func export(cfg *config.Config, to string, out, errs io.Writer) error {
-	if pid, running, err := daemon.LockHolder(cfg.DataDir); err == nil && running {
+	if pid, running, err := datadir.LockHolder(cfg.DataDir); err == nil && running {
 		return fmt.Errorf("a server (process %d) is running on %s: stop it first, or the export would miss later writes", pid, cfg.DataDir)
 	}
 	dir, err := filepath.Abs(to)

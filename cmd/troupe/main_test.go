@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/data/datadir"
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/manual"
 )
 
@@ -154,7 +154,7 @@ func TestServer_MemberNeedsMyid(t *testing.T) {
 // If the pid file is unreadable, the command does not claim that no server runs.
 func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
 	dir := t.TempDir()
-	pidFile := daemon.PidFilePath(dir)
+	pidFile := datadir.PidFilePath(dir)
 	if err := os.Symlink(pidFile, pidFile); err != nil { // a link to itself can't be opened
 		t.Fatal(err)
 	}

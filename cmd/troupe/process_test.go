@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
+	"troupe/actors/data/datadir"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/daemon"
 )
 
 func TestMain(m *testing.M) {
@@ -78,7 +78,7 @@ func exited(t *testing.T, s *servers.Server) {
 func TestServer_SignalsStopItCleanly(t *testing.T) {
 	t.Parallel()
 	s := foreground(t)
-	pidFile := daemon.PidFilePath(filepath.Join(s.Dir, "data"))
+	pidFile := datadir.PidFilePath(filepath.Join(s.Dir, "data"))
 	for _, sig := range []os.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		if pid, err := os.ReadFile(pidFile); err != nil || string(pid) != fmt.Sprint(s.Pid()) {
 			t.Fatalf("pid file %q, %v; want %d", pid, err, s.Pid())
@@ -222,7 +222,7 @@ func backgroundConfig(t *testing.T, lines ...string) (cfg, dataDir string) {
 // killAtEnd kills the server of a data directory, if there is one, when the test ends.
 func killAtEnd(t *testing.T, dataDir string) {
 	t.Cleanup(func() {
-		if pid, running, err := daemon.LockHolder(dataDir); err != nil {
+		if pid, running, err := datadir.LockHolder(dataDir); err != nil {
 			t.Error(err)
 		} else if running {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // fails if the server has just exited
@@ -234,7 +234,7 @@ func killAtEnd(t *testing.T, dataDir string) {
 // holder returns the id of the process that serves a data directory.
 func holder(t *testing.T, dataDir string) int {
 	t.Helper()
-	pid, running, err := daemon.LockHolder(dataDir)
+	pid, running, err := datadir.LockHolder(dataDir)
 	if err != nil || !running {
 		t.Fatalf("no server holds the data directory: %v", err)
 	}
@@ -257,7 +257,7 @@ func TestBackground_ServerCanBeStartedQueriedRestartedAndStopped(t *testing.T) {
 	if err := syscall.Kill(second, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(daemon.PidFilePath(data)); err != nil {
+	if _, err := os.Stat(datadir.PidFilePath(data)); err != nil {
 		t.Fatalf("a killed server has left no pid file, which this test needs: %v", err)
 	}
 	expect(t, 1, "no server runs on "+data, "status", cfg)

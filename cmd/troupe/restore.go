@@ -10,9 +10,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/datadir"
 )
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
@@ -152,9 +151,9 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	if err := datadir.Create(cfg); err != nil {
 		return err
 	}
-	held, err := daemon.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
-	if errors.Is(err, daemon.ErrAlreadyRunning) {
-		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed", daemon.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
+	held, err := datadir.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
+	if errors.Is(err, datadir.ErrAlreadyRunning) {
+		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed", datadir.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
 	}
 	if err != nil {
 		return err

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/datadir"
 	"troupe/cmd/troupe/serverlog"
 )
 
@@ -113,8 +113,8 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	}
 	if err != nil {
 		fmt.Fprintln(out, "FAILED TO START")
-		if running, ok := errors.AsType[*daemon.AlreadyRunningError](err); ok && running.Pid > 0 {
-			return fmt.Errorf("the server is already running as process %d: %w", running.Pid, daemon.ErrAlreadyRunning)
+		if running, ok := errors.AsType[*datadir.AlreadyRunningError](err); ok && running.Pid > 0 {
+			return fmt.Errorf("the server is already running as process %d: %w", running.Pid, datadir.ErrAlreadyRunning)
 		}
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/cmd/troupe/daemon"
+	"troupe/actors/data/datadir"
 	"troupe/persistence/metadata"
 )
 
@@ -21,7 +21,7 @@ import (
 // the old ensemble has handed over.
 func TestTakeover_CtrlCDuringElectionPrintsMigrationState(t *testing.T) {
 	program, dir := binary(t), t.TempDir()
-	held, err := daemon.LockDataDir(dir)
+	held, err := datadir.LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/daemon"
@@ -103,7 +104,7 @@ func (s *script) start(b *startOptions) int {
 	if err == nil {
 		started, err = b.launch(cfg)
 	}
-	var running *daemon.AlreadyRunningError
+	var running *datadir.AlreadyRunningError
 	switch {
 	case errors.As(err, &running) && running.Pid > 0:
 		fmt.Fprintf(s.out, "already running as process %d.\n", running.Pid)

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/progress"
@@ -78,16 +79,16 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		}
 	}
 	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: dir, log: log}
-	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, staging), filepath.Join(cfg.DataLogDir, staging)
-	if _, err := FinishRestoreActivation(cfg); err != nil {
+	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, datadir.StagingDir), filepath.Join(cfg.DataLogDir, datadir.StagingDir)
+	if _, err := datadir.FinishRestoreActivation(cfg); err != nil {
 		return nil, err
 	}
 	from.Progress.Start("Reading the server's data", 0, "")
 	if r.existingData, err = readExisting(cfg, log); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, RemoveStagedRestore(cfg)) }()
-	if err := RemoveStagedRestore(cfg); err != nil { // a restore that was killed may have left files
+	defer func() { err = errors.Join(err, datadir.RemoveStagedRestore(cfg)) }()
+	if err := datadir.RemoveStagedRestore(cfg); err != nil { // a restore that was killed may have left files
 		return nil, err
 	}
 	rebuilt, err := r.read(at)
@@ -102,7 +103,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	from.Progress.Start("Writing the data directory", 0, "")
-	suffix := persistence.NewReplacedDataSuffix(time.Now(), dataDirs(cfg)...)
+	suffix := persistence.NewReplacedDataSuffix(time.Now(), datadir.Dirs(cfg)...)
 	if r.done.RevertedEarlierRestore = r.undoesUnserved(); r.done.RevertedEarlierRestore {
 		err = r.stageCopy(rebuilt)
 	} else {
@@ -112,7 +113,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	r.done.Zxid = rebuilt.Zxid
-	r.done.PreviousDataDirs, err = switchToStaged(cfg, suffix)
+	r.done.PreviousDataDirs, err = datadir.ActivateStagedRestore(cfg, suffix)
 	for _, dir := range r.done.PreviousDataDirs {
 		if r.existingData.readErr == nil && filepath.Dir(dir) == filepath.Clean(cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
 			r.done.UndoDir = dir

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/persistence/durable"
 )
@@ -22,15 +23,15 @@ import (
 func (r *restore) undoesUnserved() bool {
 	name := r.existingData.unusedRestore.ReplacedDataDir
 	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
-		!slices.ContainsFunc(dataDirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
+		!slices.ContainsFunc(datadir.Dirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
 }
 
 // stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
 // because the staging directories are deleted after a crash.
 func (r *restore) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
-	for _, dir := range dataDirs(r.cfg) {
-		if err := copyTree(filepath.Join(dir, r.existingData.unusedRestore.ReplacedDataDir), filepath.Join(dir, staging, "troupe")); err != nil {
+	for _, dir := range datadir.Dirs(r.cfg) {
+		if err := copyTree(filepath.Join(dir, r.existingData.unusedRestore.ReplacedDataDir), filepath.Join(dir, datadir.StagingDir, "troupe")); err != nil {
 			return err
 		}
 	}
@@ -72,4 +73,9 @@ func copyDurably(from, to string, mode fs.FileMode) error {
 	}
 	_, err = io.Copy(target, source)
 	return errors.Join(err, target.Sync(), target.Close())
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/datadir"
 	"troupe/persistence"
 	"troupe/wire/client"
 )

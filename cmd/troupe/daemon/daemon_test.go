@@ -18,6 +18,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/actors/data/datadir"
 	"troupe/actors/supervise/subprocess"
 )
 
@@ -27,7 +28,7 @@ const timeout = 20 * time.Second
 // standard input ends. With "server", it acts as the server that Launch starts.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "hold" {
-		p, err := LockDataDir(os.Args[2])
+		p, err := datadir.LockDataDir(os.Args[2])
 		fmt.Println(err)
 		_, readErr := io.ReadAll(os.Stdin)
 		if err := errors.Join(readErr, p.Release()); err != nil {
@@ -78,7 +79,7 @@ func startHolder(t *testing.T, dir string) (child *subprocess.Child, end func())
 
 func wantHolder(t *testing.T, dir string, want int) {
 	t.Helper()
-	pid, running, err := LockHolder(dir)
+	pid, running, err := datadir.LockHolder(dir)
 	if err != nil || pid != want || running != (want != 0) {
 		t.Fatalf("held by %d, %t, %v; want %d", pid, running, err, want)
 	}
@@ -89,13 +90,13 @@ func TestLockDataDir_AdmitsOneProcessAtATime(t *testing.T) {
 	wantHolder(t, dir, 0)
 	other, end := startHolder(t, dir)
 	wantHolder(t, dir, other.Pid())
-	if _, err := LockDataDir(dir); !errors.Is(err, ErrAlreadyRunning) || !strings.Contains(err.Error(), fmt.Sprint(other.Pid())) {
+	if _, err := datadir.LockDataDir(dir); !errors.Is(err, datadir.ErrAlreadyRunning) || !strings.Contains(err.Error(), fmt.Sprint(other.Pid())) {
 		t.Fatalf("second LockDataDir = %v, want ErrAlreadyRunning with the holder's pid", err)
 	}
 	wantHolder(t, dir, other.Pid())
 	end()
 	wantHolder(t, dir, 0)
-	if _, err := os.Stat(PidFilePath(dir)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(datadir.PidFilePath(dir)); !errors.Is(err, os.ErrNotExist) {
 		t.Fatalf("the pid file is still there: %v", err)
 	}
 }
@@ -107,11 +108,11 @@ func TestLockDataDir_IgnoresStalePidFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantHolder(t, dir, 0)
-	p, err := LockDataDir(dir)
+	p, err := datadir.LockDataDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if pid, err := os.ReadFile(PidFilePath(dir)); err != nil || string(pid) != fmt.Sprint(os.Getpid()) {
+	if pid, err := os.ReadFile(datadir.PidFilePath(dir)); err != nil || string(pid) != fmt.Sprint(os.Getpid()) {
 		t.Fatalf("pid file = %q, %v, want this process's pid", pid, err)
 	}
 	if err := p.Release(); err != nil {
@@ -308,7 +309,7 @@ func TestWaitAndLock_ErrorNamesRunningServer(t *testing.T) {
 	other, _ := startHolder(t, dir)
 	begun := time.Now()
 	_, err := WaitAndLock(t.Context(), dir, func(int) {})
-	var running *AlreadyRunningError
+	var running *datadir.AlreadyRunningError
 	if !errors.As(err, &running) || running.Pid != other.Pid() || time.Since(begun) < stoppingTimeout {
 		t.Errorf("got %v after %v, want a AlreadyRunningError after stoppingTimeout", err, time.Since(begun))
 	}

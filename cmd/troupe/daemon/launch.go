@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -141,3 +142,6 @@ func outputHead(out io.ReaderAt, begin int64) string {
 	}
 	return "  " + strings.ReplaceAll(strings.TrimSpace(string(b)), "\n", "\n  ")
 }
+
+// LogFilePath returns the default log file of a background server.
+func LogFilePath(dataDir string) string { return filepath.Join(dataDir, "troupe_server.log") }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"troupe/actors/data/datadir"
 )
 
 const (
@@ -17,10 +19,10 @@ const (
 
 // WaitAndLock is like LockDataDir, but waits for a lock holder that may be shutting down. Before it waits, it calls the
 // callback once with the holder's pid.
-func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*PidFile, error) {
+func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*datadir.PidFile, error) {
 	for begun, waiting := time.Now(), false; ; {
-		p, err := LockDataDir(dataDir)
-		var other *AlreadyRunningError
+		p, err := datadir.LockDataDir(dataDir)
+		var other *datadir.AlreadyRunningError
 		if !errors.As(err, &other) {
 			return p, err
 		}
@@ -46,7 +48,7 @@ func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*Pid
 // LockHolderIgnoringKilled is LockHolder, but first waits for a killed process to exit.
 func LockHolderIgnoringKilled(dataDir string) (pid int, running bool, err error) {
 	for begun := time.Now(); ; time.Sleep(pollEvery) {
-		pid, running, err = LockHolder(dataDir)
+		pid, running, err = datadir.LockHolder(dataDir)
 		if !running || !isExiting(pid) || time.Since(begun) > killedTimeout {
 			return pid, running, err
 		}

@@ -11,15 +11,17 @@ import (
 
 	systemd "github.com/coreos/go-systemd/v22/daemon"
 	"golang.org/x/sys/unix"
+
+	"troupe/actors/data/datadir"
 )
 
 // notice is a JSON line that a starting server sends to 'troupe start'. The last notice has Ready or Failed set.
 type notice struct {
-	Locked  bool                 `json:"holds,omitempty"`   // the server has locked the data directory
-	Warning string               `json:"warning,omitempty"` // a feature that failed to start
-	Ready   bool                 `json:"ready,omitempty"`   // the server is ready
-	Failed  string               `json:"failed,omitempty"`  // why the server exits
-	Running *AlreadyRunningError `json:"running,omitempty"` // set if another server has locked the data directory
+	Locked  bool                         `json:"holds,omitempty"`   // the server has locked the data directory
+	Warning string                       `json:"warning,omitempty"` // a feature that failed to start
+	Ready   bool                         `json:"ready,omitempty"`   // the server is ready
+	Failed  string                       `json:"failed,omitempty"`  // why the server exits
+	Running *datadir.AlreadyRunningError `json:"running,omitempty"` // set if another server has locked the data directory
 }
 
 // Notifier reports this server's state to its parent: to 'troupe start' through a pipe, and to systemd through

@@ -6,12 +6,14 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"troupe/actors/data/datadir"
 )
 
 // SystemdUnit returns the systemd service whose main process serves dataDir. It returns "" if there is none, or if the
 // caller may not inspect that process.
 func SystemdUnit(dataDir string) string {
-	pid, running, err := LockHolder(dataDir)
+	pid, running, err := datadir.LockHolder(dataDir)
 	if err != nil || !running {
 		return ""
 	}

@@ -1,117 +1,34 @@
 package server
 
 import (
-	"fmt"
-	"net"
 	"sync/atomic"
-	"time"
-
-	"github.com/rs/zerolog"
 
 	"troupe/actors"
-	"troupe/actors/admin/httpapi"
-	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
-	"troupe/actors/telemetry/metrics"
-	"troupe/cmd/troupe/serverlog"
-	"troupe/wire"
 )
 
-// serveAdmin starts the admin server and the Prometheus endpoint, if the zoo.cfg enables them, and returns a function
-// that stops them. A port that is in use is only logged, because clients can be served without it. For the admin port,
-// to which operators send passwords, the warning callback is also called. The audit callback is nil without an audit
-// log.
-func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *actors.Server, note func(audit.AdminEvent), warn func(error), j serverlog.Log) (end func()) {
-	log := j.Logger
-	var slowSync atomic.Int64
-	slowSync.Store(int64(f.Config.Admin.Slow.Sync))
-	synced := logSlowSyncs(&slowSync, f.Metrics, log)
-	f.Metrics.Disk.OnSync.Store(&synced)
-	mailboxes := s.Mailboxes
-	f.Metrics.Mailboxes.Store(&mailboxes)
-	f.SetServer(s)
-	o := httpapi.Options{Info: f, TreeStats: s.Describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, Audit: note, Log: log,
-		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership, LogControl: j.LevelControl}
-	stopReading := func() {}
-	if path != "" {
-		r := &reloader{path: path, facts: f, server: s, slowSync: &slowSync, log: log}
-		o.ReloadConfig, stopReading = func() ([]string, []string, error) { return r.reload("reload") }, r.start(loaded)
-		var err error
-		if o.RedactedConfig, err = config.RedactedText(path); err != nil {
-			log.Warn().Str("code", "config_not_shown").Err(err).Msg("cannot read the configuration file, so the admin server and the web console will not display it")
-		}
+// serveAdmin starts the admin server, with the reloader of the configuration file if there is one, and returns a
+// function that stops both. auditAdmin is nil without an audit log.
+func (p *Process) serveAdmin(loaded *config.Config, info *monitor.ServerInfo, s *actors.Server, auditAdmin func(audit.AdminEvent)) (stop func()) {
+	o := actors.AdminOptions{Info: info, Log: p.log.Logger, Audit: auditAdmin, OnPortUnavailable: p.notices.Warn,
+		LogControl: p.log.LevelControl, SlowSync: new(atomic.Int64)}
+	if p.ConfigPath == "" {
+		return s.ServeAdmin(o)
 	}
-	a := httpapi.New(o)
-	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
-		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: troupe commands on this machine must use the admin port instead, and 'troupe backup' sends a password to that port only over HTTPS")
-	}
-	if f.Config.Admin.Enabled {
-		if addr, err := a.Listen(); err != nil {
-			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running, because it cannot listen on its port: set another port with admin.serverPort, or set admin.enableServer=false")
-			warn(fmt.Errorf("the admin server is not running: %w. Another process may be listening on its port, so do not send passwords there. Set another port with admin.serverPort, or set admin.enableServer=false", err))
-		} else {
-			scheme := "http://"
-			if h := f.Config.Admin.HTTPS; h != nil && h.Only {
-				scheme = "https://"
-			}
-			log.Info().Str("code", "admin_listening").Stringer("address", addr).Str("url", f.Config.Admin.CommandURL).Str("console", scheme+localAddress(addr)+console.Path+"/").Msg("the admin server is listening")
-			go func() {
-				select {
-				case <-s.Serving():
-					a.WarnIfUnprotected(addr)
-				case <-s.Done():
-				}
-			}()
-		}
-	}
-	if f.Config.Admin.Enabled && f.Config.Keeper.HTTPS != nil {
-		openKeeperHTTPS(a, log)
-	}
-	if m := f.Config.Exporter; m.Enabled && m.Plain {
-		openExporter(a.ListenMetrics, "metricsProvider.httpPort", log)
-	}
-	if m := f.Config.Exporter; m.Enabled && m.HTTPS != nil {
-		openExporter(a.ListenMetricsHTTPS, "metricsProvider.httpsPort", log)
-	}
-	stopTraces := exportTraces(f, log)
-	return func() { stopReading(); a.Close(); stopTraces() }
-}
-
-// openKeeperHTTPS opens the admin server's HTTPS port of a Keeper configuration. A failure is only logged.
-func openKeeperHTTPS(a *httpapi.Server, log zerolog.Logger) {
-	addr, err := a.ListenHTTPS()
+	r := &reloader{path: p.ConfigPath, facts: info, server: s, slowSync: o.SlowSync, log: o.Log}
+	o.ReloadConfig = func() ([]string, []string, error) { return r.reload("reload") }
+	var err error
+	o.RedactedConfig, err = config.RedactedText(p.ConfigPath)
 	if err != nil {
-		log.Warn().Str("code", "https_port_unavailable").Err(err).Msg("the admin server cannot listen on its HTTPS port: check keeper_server.http_control.secure_port")
-		return
+		o.Log.Warn().Str("code", "config_not_shown").Err(err).
+			Msg("cannot read the configuration file, so the admin server and the web console will not display it")
 	}
-	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server is listening for HTTPS")
-}
-
-// openExporter opens a Prometheus metrics port. If that fails, it logs a warning that names the given zoo.cfg key.
-func openExporter(open func() (net.Addr, error), key string, log zerolog.Logger) {
-	addr, err := open()
-	if err != nil {
-		log.Warn().Str("code", "metrics_port_unavailable").Err(err).Str("key", key).Msg("cannot listen on the Prometheus metrics port: configure another port")
-		return
-	}
-	log.Info().Str("code", "metrics_listening").Stringer("address", addr).Msg("serving Prometheus metrics")
-}
-
-// logSlowSyncs returns a callback that receives the duration of each WAL write. The callback counts writes that exceed
-// the threshold, and logs at most one per second.
-func logSlowSyncs(bound *atomic.Int64, r *metrics.Registry, log zerolog.Logger) func(wire.Zxid, int, time.Duration) {
-	var logged time.Time // needs no lock: only the WAL writer calls the callback
-	return func(z wire.Zxid, records int, took time.Duration) {
-		if from := time.Duration(bound.Load()); from <= 0 || took < from {
-			return
-		}
-		r.Disk.SlowSyncs.Add(1)
-		if now := time.Now(); now.Sub(logged) >= time.Second {
-			logged = now
-			log.Warn().Str("code", "slow_fsync").Stringer("zxid", z).Int("records", records).Dur("took_ms", took).
-				Msg("slow write to the transaction log delays all client writes: check the disk's latency")
-		}
+	stopReloader := r.start(loaded)
+	stopAdmin := s.ServeAdmin(o)
+	return func() {
+		stopReloader()
+		stopAdmin()
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"troupe/actors"
 )
 
 // shellCommand returns the 'troupe cli' command line that connects to addr, for the startup log.
 func shellCommand(addr net.Addr) string {
 	command := selfCommand() + " cli"
-	if at := localAddress(addr); at != "127.0.0.1:2181" {
+	if at := actors.LocalAddress(addr); at != "127.0.0.1:2181" {
 		command += " --server " + at
 	}
 	return command
@@ -45,16 +47,4 @@ func sameFile(one, other string) bool {
 	}
 	b, err := os.Stat(other)
 	return err == nil && os.SameFile(a, b)
-}
-
-// localAddress returns the address at which local clients reach a listener.
-func localAddress(addr net.Addr) string {
-	host, port, err := net.SplitHostPort(addr.String())
-	if err != nil {
-		return addr.String()
-	}
-	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		host = "127.0.0.1"
-	}
-	return net.JoinHostPort(host, port)
 }

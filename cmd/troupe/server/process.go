@@ -18,19 +18,16 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/replica"
-	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/metrics"
-	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/datadir"
 	"troupe/cmd/troupe/goruntime"
 	"troupe/cmd/troupe/ports"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
-	"troupe/persistence"
 )
 
 // Process is one run of 'troupe server'.
@@ -65,7 +62,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	err = p.log.TranslateConfigKeys(config.ExplainPermission(err))
 	switch { // log first: a user who sees the error may check the log at once
 	case p.LogPath == "":
-	case errors.Is(err, daemon.ErrAlreadyRunning): // the log file may belong to the running server
+	case errors.Is(err, datadir.ErrAlreadyRunning): // the log file may belong to the running server
 		p.log.Warn().Str("code", "already_running").Err(err).Msg("not starting: another server is using this data directory")
 	default:
 		p.log.Error().Str("code", "server_failed").Err(err).Msg("the server has exited with an error")
@@ -105,20 +102,11 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	p.log.LogCrashOutput(p.LogPath)
 	defer p.log.LogCrashOutput(p.LogPath) // after this, the stdout/stderr file stays empty unless this server crashes
 	logStartup(p.log.Logger, p.ConfigPath, cfg, warnings)
-	if backup.RestoreActivationPending(cfg) {
-		aside, err := backup.FinishRestoreActivation(cfg)
-		if err == nil {
-			cfg, _, err = p.LoadConfig() // reload the configuration: a self-managed server's id is part of the restored data
-		}
-		if err != nil {
-			return errors.Join(err, pid.Release())
-		}
-		p.log.Warn().Str("code", "restore_finished").Strs("earlierData", aside).Msg("finished an interrupted restore: this server now has the backup's data")
+	restored, err := actors.PrepareData(cfg, p.log.Logger)
+	if err == nil && restored {
+		cfg, _, err = p.LoadConfig() // a self-managed server's id is part of the restored data
 	}
-	if err := backup.RemoveStagedRestore(cfg); err != nil {
-		p.log.Warn().Str("code", "restore_cleanup_failed").Err(err).Msg("cannot remove the staging files of an interrupted restore")
-	}
-	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // damage is detected and handled when the server starts
+	if err != nil {
 		return errors.Join(err, pid.Release())
 	}
 	for {
@@ -148,7 +136,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	if err != nil {
 		return err
 	}
-	tell, note, closeAudit, err := openAudit(cfg, p.LogPath, log)
+	auditWrites, auditAdmin, closeAudit, err := actors.OpenAuditLog(cfg, p.LogPath, log)
 	if err != nil {
 		return err
 	}
@@ -157,9 +145,9 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	status.clear() // a killed server leaves its status file behind
 	defer func() { status.end(err) }()
 	var facts *monitor.ServerInfo
-	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(), actors.Options{Log: log, Persistence: disk, Audit: tell, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
+	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(), actors.Options{Log: log, Persistence: disk, Audit: auditWrites, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 		status.metrics, facts = m, monitor.New(cfg, m)
-		return &fourletter.Handler{ServerInfo: facts, Audit: note}
+		return &fourletter.Handler{ServerInfo: facts, Audit: auditAdmin}
 	}})
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -168,7 +156,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 		return err
 	}
 	f.serve(s, log)
-	defer serveAdmin(p.ConfigPath, cfg, facts, s, note, p.notices.Warn, p.log)()
+	defer p.serveAdmin(cfg, facts, s, auditAdmin)()
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
 	go p.feedWatchdog(alive, s)

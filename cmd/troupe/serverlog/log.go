@@ -11,9 +11,9 @@ import (
 	"golang.org/x/term"
 
 	"troupe/actors/config"
+	"troupe/actors/telemetry/logfile"
 	"troupe/actors/telemetry/logs"
 	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/logfile"
 )
 
 // Log is the server's logger, with its destination.

@@ -1,4 +1,4 @@
-// Package datadir creates a server's dataDir and dataLogDir.
+// Package datadir prepares a server's dataDir and dataLogDir: it creates and locks them, and activates restored data.
 package datadir
 
 import (
@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/backup"
 	"troupe/persistence/durable"
 )
 
@@ -18,7 +17,7 @@ func Create(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		for _, dir := range []string{cfg.StateDir(), cfg.LogDir()} {
 			_, err := os.Stat(dir)
-			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), "version-2")); err != nil && old != nil && !backup.RestoreActivationPending(cfg) {
+			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), apacheDir)); err != nil && old != nil && !RestoreActivationPending(cfg) {
 				return fmt.Errorf("cannot find the data directory, and datadir.autocreate=false forbids creating it: %w; mount the data volume or, for a new server, create the directory", err)
 			}
 		}

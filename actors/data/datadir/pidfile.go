@@ -1,4 +1,4 @@
-package daemon
+package datadir
 
 import (
 	"errors"
@@ -11,10 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	pidFileName = "troupe_server.pid"
-	logFileName = "troupe_server.log"
-)
+const pidFileName = "troupe_server.pid"
 
 // ErrAlreadyRunning means that another process serves the data directory.
 var ErrAlreadyRunning = errors.New("a server runs on this data directory")
@@ -38,9 +35,6 @@ func (e *AlreadyRunningError) Unwrap() error { return ErrAlreadyRunning }
 
 // PidFilePath returns the pid file of the server that serves dataDir.
 func PidFilePath(dataDir string) string { return filepath.Join(dataDir, pidFileName) }
-
-// LogFilePath returns the default log file of a background server.
-func LogFilePath(dataDir string) string { return filepath.Join(dataDir, logFileName) }
 
 // PidFile is a locked pid file. The process that serves a data directory holds it.
 type PidFile struct{ file *os.File }

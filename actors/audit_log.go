@@ -1,4 +1,4 @@
-package server
+package actors
 
 import (
 	"cmp"
@@ -13,12 +13,14 @@ import (
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
-	"troupe/cmd/troupe/logfile"
+	"troupe/actors/telemetry/logfile"
 )
 
-// openAudit opens the audit log in the directory of logPath, if the configuration enables it. It returns one callback
+// OpenAuditLog opens the audit log in the directory of logPath, if the configuration enables it. It returns one callback
 // that records client writes, and one that records admin server actions.
-func openAudit(cfg *config.Config, logPath string, log zerolog.Logger) (tell responder.Audit, note func(audit.AdminEvent), closeLog func() error, err error) {
+func OpenAuditLog(cfg *config.Config, logPath string, log zerolog.Logger) (
+	writes responder.Audit, admin func(audit.AdminEvent), closeLog func() error, err error,
+) {
 	if !cfg.Secure.Audit.Enabled {
 		return nil, nil, func() error { return nil }, nil
 	}

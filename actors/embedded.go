@@ -1,0 +1,144 @@
+package actors
+
+import (
+	"errors"
+
+	"github.com/rs/zerolog"
+
+	"troupe/actors/admin/fourletter"
+	"troupe/actors/admin/monitor"
+	"troupe/actors/clientconn/audit"
+	"troupe/actors/clientconn/session"
+	"troupe/actors/config"
+	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/takeover"
+	"troupe/actors/telemetry/metrics"
+	"troupe/persistence"
+)
+
+// embedded does for a server in another program what the process does for 'troupe server'.
+type embedded struct {
+	server  *Server
+	cfg     config.Config
+	o       Options
+	release func() error // stops what serves beside the current instance
+}
+
+func (s *Server) startEmbedded(cfg config.Config, o Options) error {
+	if err := datadir.Create(&cfg); err != nil {
+		return config.ExplainPermission(err)
+	}
+	lock, err := datadir.LockDataDir(cfg.DataDir)
+	if err != nil {
+		return config.ExplainPermission(err)
+	}
+	s.lifecycle = newLifecycle()
+	e := &embedded{server: s, cfg: cfg, o: o}
+	if err := e.prepareData(); err != nil {
+		return errors.Join(err, lock.Release())
+	}
+	if err := e.startInstance(); err != nil {
+		return errors.Join(err, lock.Release())
+	}
+	go func() {
+		s.err = errors.Join(e.supervise(), lock.Release())
+		close(s.done)
+		<-s.current().gone
+		close(s.gone)
+	}()
+	return nil
+}
+
+func (e *embedded) prepareData() error {
+	restored, err := PrepareData(&e.cfg, e.o.Log)
+	if err == nil && restored {
+		err = e.cfg.ReloadMembership()
+	}
+	return err
+}
+
+// PrepareData finishes an interrupted restore, and refuses data that clients have changed since an export to Apache
+// ZooKeeper. If restored is true, the stored membership may have changed. The caller holds the lock on dataDir. Start
+// calls it unless Options.Words is set.
+func PrepareData(cfg *config.Config, log zerolog.Logger) (restored bool, err error) {
+	restored, err = datadir.RecoverInterruptedRestore(cfg, log)
+	if err != nil {
+		return false, err
+	}
+	err = takeover.CheckNoWritesSinceExport(cfg, persistence.Options{})
+	if errors.Is(err, persistence.ErrDamaged) {
+		err = nil // the replica detects the same damage when it opens the files, and handles it
+	}
+	return restored, err
+}
+
+// startInstance starts the actors, the audit log and the admin server.
+func (e *embedded) startInstance() (err error) {
+	o := e.o
+	var auditAdmin func(audit.AdminEvent)
+	closeAudit := func() error { return nil }
+	if o.Audit == nil {
+		o.Audit, auditAdmin, closeAudit, err = OpenAuditLog(&e.cfg, "", o.Log)
+		if err != nil {
+			return err
+		}
+	}
+	var info *monitor.ServerInfo
+	o.Words = func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
+		info = monitor.New(cfg, m)
+		return &fourletter.Handler{ServerInfo: info, Audit: auditAdmin}
+	}
+	if _, err := e.server.startInstance(e.cfg.Reloadable(), o); err != nil {
+		return errors.Join(err, closeAudit())
+	}
+	stopAdmin := e.server.ServeAdmin(AdminOptions{Info: info, Audit: auditAdmin, Log: o.Log})
+	e.release = func() error {
+		stopAdmin()
+		return closeAudit()
+	}
+	return nil
+}
+
+// supervise returns when the server has stopped. It starts a self-managed server again after it has joined or left an
+// ensemble.
+func (e *embedded) supervise() error {
+	s := e.server
+	recovered, serving := s.recovered, s.serving // nil once closed
+	for {
+		in := s.current()
+		for stopping, running := s.stopping, true; running; {
+			select {
+			case <-unlessNil(recovered, in.recovered):
+				close(recovered)
+				recovered = nil
+			case <-unlessNil(serving, in.serving):
+				close(serving)
+				serving = nil
+			case <-stopping:
+				s.send(&stop{}) // Stop may have reached only the previous instance
+				stopping = nil
+			case <-in.done:
+				running = false
+			}
+		}
+		if err := e.release(); err != nil || !errors.Is(in.err, replica.ErrRestartAsMember) {
+			return errors.Join(in.err, err)
+		}
+		<-in.gone
+		if err := e.cfg.ReloadMembership(); err != nil {
+			return err
+		}
+		if err := e.startInstance(); err != nil {
+			return err
+		}
+	}
+}
+
+// unlessNil returns source, or a channel that blocks forever if there is no target left to forward it to.
+func unlessNil(target, source chan struct{}) <-chan struct{} {
+	if target == nil {
+		return nil
+	}
+	return source
+}

@@ -1,0 +1,144 @@
+package actors
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"troupe/actors/clientconn/gateway"
+	"troupe/actors/config"
+	"troupe/actors/data/tree"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/resolver"
+	"troupe/actors/supervise"
+	"troupe/actors/telemetry/metrics"
+	"troupe/persistence"
+	"troupe/persistence/snapshot"
+	"troupe/persistence/wal"
+	"troupe/wire"
+)
+
+// lifecycle signals the stages of a server. Each channel is closed once.
+type lifecycle struct {
+	recovered, serving, done, gone chan struct{}
+	err                            error // set before done is closed
+}
+
+func newLifecycle() *lifecycle {
+	return &lifecycle{recovered: make(chan struct{}), serving: make(chan struct{}), done: make(chan struct{}), gone: make(chan struct{})}
+}
+
+// instance is a server's actor system and ports. It lasts as long as the server keeps its id.
+type instance struct {
+	*lifecycle
+	system  *actor.ActorSystem
+	root    *actor.PID
+	network *link.Network // nil for a standalone server
+	addr    net.Addr
+	secure  net.Addr // nil without a TLS-only port
+	state   atomic.Pointer[snapshot.Snapshot]
+	txlog   atomic.Pointer[wal.Log]
+	config  *config.Config
+	files   persistence.Options
+}
+
+// opened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
+func (in *instance) opened(state *snapshot.Snapshot, log *wal.Log) {
+	in.state.Store(state)
+	in.txlog.Store(log)
+}
+
+// startInstance opens the ports, spawns the actors, and makes them the current instance. It fails only if it cannot listen.
+func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error) {
+	in := &instance{lifecycle: newLifecycle(),
+		system: actor.NewActorSystem(actor.WithDeadLetterThrottleCount(1),
+			actor.WithDeadLetterThrottleInterval(10*time.Millisecond), actor.WithDeadLetterRequestLogging(false),
+			actor.WithLoggerFactory(supervise.LoggerFactory(o.Log)))}
+	if o.Audit != nil {
+		in.system.Extensions.Register(&tree.Auditor{OnRecord: o.Audit})
+	}
+	control := newAdmission(cfg, o.Log)
+	in.system.Extensions.Register(control)
+	if o.World != nil {
+		in.system.Extensions.Register(o.World)
+	}
+	network, err := listen(in.system, cfg, o) // open the quorum port first, since an open client port signals that the server has started
+	if err != nil {
+		in.system.Shutdown()
+		return nil, err
+	}
+	own := *cfg
+	ports, err := openClientPorts(&own, o.Log)
+	if err != nil {
+		if network != nil {
+			network.Close()
+		}
+		return nil, err
+	}
+	in.addr, in.secure = ports.addrs()
+	o.Persistence.NoSync = !cfg.ForceSync
+	in.config, in.files = &own, o.Persistence
+	registry := metrics.NewRegistry()
+	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveWALAppend, registry.ObserveCheckpoint, in.opened
+	r := &root{server: in, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
+		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter},
+		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
+			FourLetterWords: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
+	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
+	shared.enter()
+	in.root, err = in.system.Root.SpawnNamed(props, "server")
+	if err != nil {
+		shared.leave()
+		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
+	}
+	in.network = network
+	s.instance.Store(in)
+	if network != nil {
+		network.SetClientUsageHandler(s.usageForPeers)
+	}
+	return in, nil
+}
+
+// listen opens the quorum port, which a standalone server does not need.
+func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*link.Network, error) {
+	if !cfg.Ensemble() {
+		return nil, nil
+	}
+	security, err := security(cfg, options.Log)
+	if err != nil {
+		return nil, err
+	}
+	self := cfg.Self()
+	o := link.NetworkOptions{System: system, Self: cfg.MyID, Security: security, Log: options.Log, PeerTimeout: cfg.PeerTimeout, Dial: options.Dial, SelfManaged: cfg.Gather.Enabled(),
+		NoServerID: cfg.Gather.Enabled() && cfg.MyID == 0, Bind: cfg.BindAddress(), IPv4Only: cfg.Keeper.RaftIPv4, Addresses: make(map[wire.ServerID]string)}
+	for _, s := range cfg.OtherServers() {
+		o.Addresses[s.ID] = s.QuorumAddress()
+	}
+	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
+	if o.SelfManaged { // with discovery, use the advertised address, since the stored one may be outdated
+		o.FallBackToAnyPort = cfg.NeedsBootstrap() && cfg.Gather.IsPortAmbiguous()
+		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
+	}
+	if ip := net.ParseIP(self.Host); ip != nil && !ip.IsUnspecified() && len(self.More) == 0 {
+		o.LocalAddress = self.Host
+	}
+	return link.Listen(o)
+}
+
+// security returns how peers are authenticated: by certificates, by the quorum secret, or only by address.
+func security(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
+	switch {
+	case cfg.QuorumTLS != nil:
+		return certificateSecurity(cfg.QuorumTLS, log)
+	case len(cfg.QuorumSecret) > 0:
+		return secretSecurity(cfg)
+	}
+	return link.AuthByAddress(), nil
+}
