@@ -62,6 +62,7 @@ var Pages = []Page{
 	{Operations, "membership", "add, remove and replace servers", []string{"members"}},
 	{Operations, "self-managed", "ensembles that discover and replace their own servers", []string{"growing"}},
 	{Operations, "upgrading", "rolling restart, upgrade and rollback", nil},
+	{Operations, "upgrade-notes", "what to do before an upgrade from each release", nil},
 	{Operations, "backups", "backup and restore", nil},
 	{Operations, "monitoring", "health checks, metrics, alerts", nil},
 	{Operations, "console", "the web console", nil},
@@ -82,7 +83,7 @@ var Pages = []Page{
 	{Reference, "reliability", "guarantees and failure modes", nil},
 	{Reference, "performance", "benchmark results", []string{"measurements"}},
 	{Reference, "scale", "measurements with many sessions, watches and znodes", nil},
-	{Reference, "changelog", "user-visible changes and upgrade steps", []string{"changes"}},
+	{Reference, "changelog", "the changes in each release", []string{"changes"}},
 
 	{Contributing, "architecture", "packages, actors, the write path, design decisions", []string{"inside", "actors"}},
 	{Contributing, "extending", "how to add features and change formats", nil},

@@ -25,10 +25,10 @@ const (
 	headingWeight = 3.0
 	keywordWeight = 2.6
 	pageWeight    = 0.7 // weight of a match in the page's title, which counts for all of its sections
-
-	// Rank the changelog lower, because it mentions every feature but explains none.
-	changelogFactor = 0.4
 )
+
+// pageFactors rank pages lower that mention most features but explain none.
+var pageFactors = map[string]float64{"changelog": 0.4, "upgrade-notes": 0.4, "performance": 0.5, "codes": 0.8}
 
 // Search ranks the sections of the operator's manual for a query, best first. It also returns the query words that
 // occur nowhere in the manual; the hits then match only the other words.
@@ -174,11 +174,7 @@ func (s *section) score(terms []string, idf []float64, meanLength float64) float
 		return 0
 	}
 	coverage := float64(matched) / float64(len(terms))
-	sum *= coverage * coverage * s.phraseFactor(terms)
-	if s.page.Name == "changelog" {
-		sum *= changelogFactor
-	}
-	return sum
+	return sum * coverage * coverage * s.phraseFactor(terms) * cmp.Or(pageFactors[s.page.Name], 1)
 }
 
 // phraseFactor favors sections that have the query as a phrase, most of all as their whole heading or as one of their keywords.
