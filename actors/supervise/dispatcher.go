@@ -3,8 +3,6 @@ package supervise
 import (
 	"runtime"
 	"sync/atomic"
-
-	"github.com/asynkron/protoactor-go/actor"
 )
 
 // maxIdle is the maximum number of idle worker goroutines. Any further worker exits when it runs out of work.
@@ -60,19 +58,4 @@ func (w *workers) keep(keep bool) {
 			runtime.Gosched() // a worker has counted itself as idle but is not receiving yet, so let it run
 		}
 	}
-}
-
-// SpawnOnWorkerPool calls start, and makes the actors that it spawns, and their children, run on this package's
-// dispatcher. It exists for Proto.Actor's Remote, which builds its own props.
-func SpawnOnWorkerPool(root *actor.RootContext, start func()) {
-	spawned := func(o actor.PropsOption) actor.SpawnMiddleware {
-		return func(next actor.SpawnFunc) actor.SpawnFunc {
-			return func(s *actor.ActorSystem, id string, p *actor.Props, parent actor.SpawnerContext) (*actor.PID, error) {
-				return next(s, id, p.Configure(o), parent)
-			}
-		}
-	}
-	root.WithSpawnMiddleware(spawned(actor.WithSpawnMiddleware(spawned(actor.WithDispatcher(dispatcher)))))
-	defer root.WithSpawnMiddleware()
-	start()
 }

@@ -134,9 +134,9 @@ func TestDispatcher_RunsEachFunctionOnce(t *testing.T) {
 	wait.Until(t, "no more workers are kept than may be", func() bool { return dispatcher.idle.Load() <= maxIdle }) // a worker is counted as idle just before it exits
 }
 
-// TestWithSharedWorkers_AppliesToChildActors: the children of actors that are spawned inside SpawnOnWorkerPool run on
+// TestWithInlineRemote_AppliesToChildActors: the children of actors that are spawned inside WithInlineRemote run on
 // the shared workers, and no other actors do.
-func TestWithSharedWorkers_AppliesToChildActors(t *testing.T) {
+func TestWithInlineRemote_AppliesToChildActors(t *testing.T) {
 	sys := actor.NewActorSystem()
 	defer sys.Shutdown()
 	stacks := make(chan string)
@@ -152,7 +152,7 @@ func TestWithSharedWorkers_AppliesToChildActors(t *testing.T) {
 			}
 		}))
 	}
-	SpawnOnWorkerPool(sys.Root, spawn)
+	WithInlineRemote(sys.Root, spawn)
 	if s := wait.Receive(t, stacks); !strings.Contains(s, "(*workers).run") {
 		t.Errorf("the child runs on a goroutine of its own:\n%s", s)
 	}

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -49,8 +50,9 @@ func (g *connLimiter) closeAll() {
 
 // inboundConn is an accepted TCP connection. It is also the gRPC AuthInfo of its streams.
 type inboundConn struct {
-	net.Conn
+	switchableConn
 	credentials.CommonAuthInfo
+	tcp           atomic.Pointer[tcpInbound] // the connection's stream if it uses the TCP transport
 	n             *Network
 	quota         int                      // which connection limit applies: 0 for unknown hosts, 1 for members
 	leaf          *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
@@ -152,6 +154,9 @@ func (a *inboundConn) drop() {
 		delete(a.n.connLimiter.open, a)
 		a.n.connLimiter.mu.Unlock()
 		_ = a.Conn.Close() // the error is ignored, because unsent data does not matter
+		if stream := a.tcp.Load(); stream != nil {
+			stream.cancel()
+		}
 	})
 }
 
@@ -176,18 +181,19 @@ func (a *inboundConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// transport implements gRPC's TransportCredentials. It runs the client or server handshake (admission, and TLS if
-// configured) on each connection before gRPC uses it.
-type transport struct{ n *Network }
+// gatekeeper implements gRPC's TransportCredentials for the quorum port. It admits each connection, performs the TLS
+// handshake if there is one, and takes the connections of discovery and of the TCP transport away from gRPC.
+type gatekeeper struct{ n *Network }
 
 // ServerHandshake implements credentials.TransportCredentials.
-func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	tuneRetransmission(raw) // inbound connections carry gRPC's flow-control frames back, and losing one stalls the peer
-	a := &inboundConn{Conn: raw, n: t.n}
+func (t gatekeeper) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	tuneRetransmission(raw)
+	a := &inboundConn{switchableConn: switchableConn{Conn: raw}, n: t.n}
 	err := t.n.admit(a)
 	var c net.Conn
 	if err == nil {
-		if c, err = t.accept(a); err != nil {
+		c, err = t.accept(a)
+		if err != nil {
 			a.drop()
 		}
 	}
@@ -198,8 +204,23 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 		}
 		return nil, nil, err
 	}
-	return c, a, nil
+	// After a read error, gRPC's next read fails too, and it closes the connection.
+	preface, _ := readPreface(c)
+	if string(preface) == tcpPreface && !t.n.o.grpcOnly {
+		t.n.serveTCP(a, c)
+		return nil, nil, credentials.ErrConnDispatched
+	}
+	return replayingConn{c, io.MultiReader(bytes.NewReader(preface), c)}, a, nil
 }
+
+// replayingConn is a connection whose first bytes have been read ahead.
+type replayingConn struct {
+	net.Conn
+	reader io.Reader
+}
+
+// Read implements net.Conn.
+func (c replayingConn) Read(b []byte) (int, error) { return c.reader.Read(b) }
 
 // closedSilently reports whether the peer closed the connection without sending anything. This is normal: a peer that dials
 // several times in parallel keeps only the first connection (see connect).
@@ -207,7 +228,7 @@ func (a *inboundConn) closedSilently(err error) bool {
 	return a.read.Load() == 0 && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET))
 }
 
-func (t transport) accept(a *inboundConn) (net.Conn, error) {
+func (t gatekeeper) accept(a *inboundConn) (net.Conn, error) {
 	if !t.n.o.Security.authenticates() {
 		err := a.peek()
 		if err == nil && a.peeked[0] == '{' {
@@ -230,14 +251,14 @@ func (t transport) accept(a *inboundConn) (net.Conn, error) {
 	return c, nil
 }
 
-// peek reads the first byte, which distinguishes HTTP/2, TLS and a discovery request.
+// peek reads the first byte, which distinguishes a link, TLS and a discovery request.
 func (a *inboundConn) peek() error {
 	first := make([]byte, 1)
 	if _, err := a.Conn.Read(first); err != nil {
 		return fmt.Errorf("the peer does not answer: %w", err)
 	}
 	switch first[0] {
-	case 'P', '{': // the first byte of the HTTP/2 preface, or of a JSON discovery request
+	case 'P', '{': // the first byte of the preface of either transport, or of a JSON discovery request
 		a.peeked = first
 		return nil
 	case 0x16:
@@ -261,42 +282,18 @@ func explainTLSError(err error) error {
 	return err
 }
 
-// ClientHandshake implements credentials.TransportCredentials.
-func (t transport) ClientHandshake(ctx context.Context, name string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	p := t.n.connOf(name)
-	if p == nil {
-		return nil, nil, fmt.Errorf("unknown server %s", name)
-	}
-	if err := raw.SetReadDeadline(time.Now().Add(2 * p.dialTimeout())); err != nil {
-		return nil, nil, err
-	}
-	if !t.n.o.Security.authenticates() {
-		return &outboundConn{Conn: raw, p: p, hint: "the peer closed the connection or did not answer: check that its membership lists this server's address, " +
-			"and whether it requires a quorum secret or quorum TLS"}, plainInfo{}, nil
-	}
-	c := tls.Client(raw, t.n.o.Security.config(true, p.hosts()))
-	if err := c.HandshakeContext(ctx); err != nil {
-		err = explainTLSError(err)
-		p.dialFailed(err)
-		return nil, nil, err
-	}
-	return &outboundConn{Conn: c, p: p, hint: "the peer rejects this server's credentials: " +
-		"compare the quorum secrets of the two servers, or the CAs and host names of their certificates"}, plainInfo{}, nil
+// ClientHandshake implements credentials.TransportCredentials. Outbound connections use connectSecurely instead.
+func (gatekeeper) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return nil, nil, errors.ErrUnsupported
 }
 
-// plainInfo is the empty gRPC AuthInfo of outbound connections.
-type plainInfo struct{ credentials.CommonAuthInfo }
-
-// AuthType implements credentials.AuthInfo.
-func (plainInfo) AuthType() string { return "troupe" }
-
 // Info implements credentials.TransportCredentials.
-func (transport) Info() credentials.ProtocolInfo {
+func (gatekeeper) Info() credentials.ProtocolInfo {
 	return credentials.ProtocolInfo{SecurityProtocol: "troupe"}
 }
 
 // Clone implements credentials.TransportCredentials.
-func (t transport) Clone() credentials.TransportCredentials { return t }
+func (t gatekeeper) Clone() credentials.TransportCredentials { return t }
 
 // OverrideServerName implements credentials.TransportCredentials.
-func (transport) OverrideServerName(string) error { return nil }
+func (gatekeeper) OverrideServerName(string) error { return nil }

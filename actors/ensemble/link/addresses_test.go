@@ -44,7 +44,10 @@ func TestLink_UsesAnyWorkingAddress(t *testing.T) {
 	}
 	defer from.Close()
 	var c net.Conn
-	wait.Until(t, "a dial succeeds in time", func() bool { c, err = from.dial(t.Context(), nameOf(1)); return err == nil })
+	wait.Until(t, "a dial succeeds in time", func() bool {
+		c, err = from.peers.get(1).dialSocket(t.Context(), from.peers.get(1).countDial())
+		return err == nil
+	})
 	defer c.Close()
 	if got := c.RemoteAddr().String(); got != "127.0.0.3:"+ports[1] {
 		t.Errorf("connected to %s, want 127.0.0.3:%s", got, ports[1])
@@ -78,7 +81,7 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 		wait.Until(t, "a dial takes only one attempt", func() bool {
 			p.dials = earlier
 			began := time.Now()
-			c, err := n.dial(t.Context(), nameOf(2))
+			c, err := p.dialSocket(t.Context(), p.countDial())
 			if err == nil {
 				defer c.Close()
 			}

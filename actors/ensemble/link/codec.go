@@ -2,8 +2,10 @@ package link
 
 import (
 	"bytes"
+	"slices"
 	"sync/atomic"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc/encoding"
 	protocodec "google.golang.org/grpc/encoding/proto"
@@ -16,18 +18,18 @@ import (
 // buffer.
 type codec struct {
 	encoding.CodecV2
-	last *atomic.Pointer[batchNames] // the type names, targets and senders of the last decoded batch
+	lastSent, lastReceived *atomic.Pointer[batchNames]
 }
 
 // batchNames caches the part of a MessageBatch that lists its type names, targets and senders. That part is the same in
-// all batches from peers, so it is decoded once and shared. It must not be modified.
+// all batches of a stream, so it is encoded and decoded once and shared. It must not be modified.
 type batchNames struct {
-	encoded string
+	encoded []byte
 	decoded remote.MessageBatch
 }
 
 func newCodec() codec {
-	return codec{encoding.GetCodecV2(protocodec.Name), new(atomic.Pointer[batchNames])}
+	return codec{encoding.GetCodecV2(protocodec.Name), new(atomic.Pointer[batchNames]), new(atomic.Pointer[batchNames])}
 }
 
 // Protobuf field numbers in the messages of Proto.Actor's remote.
@@ -37,38 +39,75 @@ const (
 	fieldData     = 2 // field number in MessageEnvelope
 )
 
-// Marshal implements encoding.CodecV2. It does not copy a batch's data.
+// Marshal implements encoding.CodecV2.
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	m, _ := v.(*remote.RemoteMessage)
-	batch := m.GetMessageBatch()
-	if batch == nil {
+	m, ok := v.(*remote.RemoteMessage)
+	if !ok {
 		return c.CodecV2.Marshal(v)
 	}
-	names, err := proto.Marshal(&remote.MessageBatch{TypeNames: batch.TypeNames, Targets: batch.Targets, Senders: batch.Senders})
+	parts, err := c.encode(nil, m)
+	out := make(mem.BufferSlice, len(parts))
+	for i, part := range parts {
+		out[i] = mem.SliceBuffer(part)
+	}
+	return out, err
+}
+
+// encode appends the protobuf encoding of m to parts, in pieces. It does not copy a batch's data.
+func (c codec) encode(parts [][]byte, m *remote.RemoteMessage) ([][]byte, error) {
+	batch := m.GetMessageBatch()
+	if batch == nil {
+		whole, err := proto.Marshal(m)
+		return append(parts, whole), err
+	}
+	names, err := c.encodeNames(batch)
 	if err != nil {
 		return nil, err
 	}
-	out, size := mem.BufferSlice{nil, mem.SliceBuffer(names)}, len(names)
+	first, size := len(parts), len(names)
+	parts = append(parts, nil, names)
+	heads := make([]byte, 0, 16) // the bytes around the data, for all envelopes
 	for _, e := range batch.Envelopes {
-		rest, err := proto.Marshal(&remote.MessageEnvelope{TypeId: e.TypeId, Target: e.Target, Sender: e.Sender, SerializerId: e.SerializerId,
-			MessageHeader: e.MessageHeader, TargetRequestId: e.TargetRequestId, SenderRequestId: e.SenderRequestId})
-		if err != nil {
-			return nil, err
+		var fields []byte
+		if e.TypeId|e.Target|e.Sender|e.SerializerId != 0 || e.TargetRequestId|e.SenderRequestId != 0 || e.MessageHeader != nil {
+			fields, err = proto.Marshal(&remote.MessageEnvelope{TypeId: e.TypeId, Target: e.Target, Sender: e.Sender, SerializerId: e.SerializerId,
+				MessageHeader: e.MessageHeader, TargetRequestId: e.TargetRequestId, SenderRequestId: e.SenderRequestId})
+			if err != nil {
+				return nil, err
+			}
 		}
-		rest = protowire.AppendTag(rest, fieldData, protowire.BytesType)
-		rest = protowire.AppendVarint(rest, uint64(len(e.MessageData)))
-		head := protowire.AppendTag(nil, fieldEnvelope, protowire.BytesType)
-		head = protowire.AppendVarint(head, uint64(len(rest)+len(e.MessageData)))
-		head = append(head, rest...)
-		out = append(out, mem.SliceBuffer(head), mem.SliceBuffer(e.MessageData))
-		size += len(head) + len(e.MessageData)
+		from := len(heads)
+		heads = appendFieldHead(heads, fieldEnvelope, len(fields)+protowire.SizeTag(fieldData)+protowire.SizeBytes(len(e.MessageData)))
+		heads = appendFieldHead(append(heads, fields...), fieldData, len(e.MessageData))
+		parts = append(parts, heads[from:], e.MessageData)
+		size += len(heads) - from + len(e.MessageData)
 	}
-	out[0] = mem.SliceBuffer(protowire.AppendVarint(protowire.AppendTag(nil, fieldBatch, protowire.BytesType), uint64(size)))
-	return out, nil
+	parts[first] = appendFieldHead(heads[len(heads):], fieldBatch, size)
+	return parts, nil
 }
 
-// Unmarshal implements encoding.CodecV2. To avoid a copy, the payloads of a decoded batch alias the buffer in which the
-// gRPC message was assembled.
+// encodeNames encodes the type names, targets and senders of a batch. The result must not be modified.
+func (c codec) encodeNames(b *remote.MessageBatch) ([]byte, error) {
+	samePID := func(a, b *actor.PID) bool { return a.Equal(b) }
+	if last := c.lastSent.Load(); last != nil && slices.Equal(last.decoded.TypeNames, b.TypeNames) &&
+		slices.EqualFunc(last.decoded.Targets, b.Targets, samePID) && slices.EqualFunc(last.decoded.Senders, b.Senders, samePID) {
+		return last.encoded, nil
+	}
+	names := &batchNames{decoded: remote.MessageBatch{TypeNames: b.TypeNames, Targets: b.Targets, Senders: b.Senders}}
+	var err error
+	names.encoded, err = proto.Marshal(&names.decoded)
+	if err == nil {
+		c.lastSent.Store(names)
+	}
+	return names.encoded, err
+}
+
+// appendFieldHead appends the tag and the length of a length-delimited protobuf field.
+func appendFieldHead(b []byte, number protowire.Number, size int) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(b, number, protowire.BytesType), uint64(size))
+}
+
+// Unmarshal implements encoding.CodecV2.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	m, ok := v.(*remote.RemoteMessage)
 	if !ok {
@@ -78,7 +117,11 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	for i, part := range data {
 		parts[i] = part.ReadOnlyData()
 	}
-	whole := bytes.Join(parts, nil)
+	return c.decode(bytes.Join(parts, nil), m)
+}
+
+// decode decodes a message. The payloads of a batch alias whole.
+func (c codec) decode(whole []byte, m *remote.RemoteMessage) error {
 	if content, rest := leadingField(fieldBatch, whole); content != nil && len(rest) == 0 {
 		if batch := c.readBatch(content); batch != nil {
 			m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: batch}
@@ -92,13 +135,13 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 // other encoding, and for data that is no batch.
 func (c codec) readBatch(b []byte) *remote.MessageBatch {
 	head, envelopes := splitAtField(fieldEnvelope, b)
-	names := c.last.Load()
-	if names == nil || names.encoded != string(head) {
-		names = &batchNames{encoded: string(head)}
+	names := c.lastReceived.Load()
+	if names == nil || !bytes.Equal(names.encoded, head) {
+		names = &batchNames{encoded: bytes.Clone(head)}
 		if proto.Unmarshal(head, &names.decoded) != nil || len(names.decoded.ProtoReflect().GetUnknown()) > 0 {
 			return nil
 		}
-		c.last.Store(names)
+		c.lastReceived.Store(names)
 	}
 	m := &remote.MessageBatch{TypeNames: names.decoded.TypeNames, Targets: names.decoded.Targets, Senders: names.decoded.Senders}
 	for len(envelopes) > 0 {

@@ -8,7 +8,6 @@ import (
 	"net"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/status"
 )
 
@@ -30,12 +30,9 @@ const nonMemberErrorText = "is not in the list of server"
 
 func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, nonMemberErrorText) }
 
-// dial is gRPC's dialer. It connects to the server with the given logical name (see nameOf).
-func (n *Network) dial(ctx context.Context, name string) (net.Conn, error) {
-	p := n.connOf(name)
-	if p == nil {
-		return nil, fmt.Errorf("unknown server %s", name)
-	}
+// dialSocket opens a TCP connection to the peer. firstAddress, a result of countDial, selects the address to try first.
+func (p *peerConn) dialSocket(ctx context.Context, firstAddress int) (net.Conn, error) {
+	n := p.n
 	address := n.address(p.peer)
 	if n.o.Dial != nil {
 		ctx, cancel := context.WithTimeout(ctx, p.dialTimeout())
@@ -53,11 +50,12 @@ func (n *Network) dial(ctx context.Context, name string) (net.Conn, error) {
 		}
 		d.LocalAddr = &net.TCPAddr{IP: local.IP, Zone: local.Zone}
 	}
-	begin := p.countDial()
 	try := func(d net.Dialer, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, p.dialTimeout())
 		defer cancel()
-		return connect(ctx, redialInterval, func(ctx context.Context, turn int) (net.Conn, error) { return n.attempt(ctx, d, address, begin+turn) })
+		return connect(ctx, redialInterval, func(ctx context.Context, turn int) (net.Conn, error) {
+			return n.attempt(ctx, d, address, firstAddress+turn)
+		})
 	}
 	c, err := try(d, address)
 	if d.LocalAddr != nil && cannotBind(err) {
@@ -83,7 +81,7 @@ func cannotBind(err error) bool {
 const dialLogDelay = time.Second
 
 // dialFailed counts a failed dial, and logs it unless the same cause was logged recently. It does nothing if err is
-// nil. It does not retry, since gRPC redials until it succeeds.
+// nil. It does not retry: connectUntilOpen does.
 func (p *peerConn) dialFailed(err error) {
 	if err == nil || p.n.done.Err() != nil {
 		return
@@ -123,27 +121,46 @@ func (p *peerConn) dialTimeout() time.Duration {
 	return stepTimeout << p.dialTimeouts
 }
 
-// open is the gRPC client interceptor that wraps each outbound stream of Proto.Actor's remote in an outStream.
-func (n *Network) open(ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
-	next grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+// open is the gRPC client interceptor that gives Proto.Actor's remote its outbound streams. It never uses the remote's
+// own gRPC connection.
+func (n *Network) open(ctx context.Context, _ *grpc.StreamDesc, conn *grpc.ClientConn, _ string,
+	_ grpc.Streamer, _ ...grpc.CallOption) (grpc.ClientStream, error) {
 	p, removed := n.peers.streaming(conn.Target())
 	if p == nil {
 		return nil, fmt.Errorf("unknown server %s", conn.Target())
 	}
-	s := &outStream{p: p, conn: conn, announced: make(chan struct{})}
+	s := &outStream{p: p, retry: make(chan struct{}, 1), announced: make(chan struct{})}
 	s.announce = sync.OnceFunc(func() { close(s.announced) })
 	s.ctx, s.cancel = context.WithCancel(ctx)
-	if p.opening(s); removed {
+	p.opening(s)
+	if removed {
 		s.cancel()
 	}
-	s.ClientStream, s.failed = next(s.ctx, d, conn, method, opts...)
+	s.transport, s.failed = p.connectUntilOpen(s.ctx, s.retry)
 	return s, nil
 }
 
-// SendMsg implements grpc.ClientStream. It never fails: RecvMsg reports the error, with the peer's reason.
+// noAddresses is a gRPC resolver that never finds an address, so that the remote's own connections never dial.
+type noAddresses struct{}
+
+// Scheme implements resolver.Builder. It replaces the resolver that the remote's call of grpc.Dial uses.
+func (noAddresses) Scheme() string { return "passthrough" }
+
+// Build implements resolver.Builder.
+func (r noAddresses) Build(resolver.Target, resolver.ClientConn, resolver.BuildOptions) (resolver.Resolver, error) {
+	return r, nil
+}
+
+// ResolveNow implements resolver.Resolver.
+func (noAddresses) ResolveNow(resolver.ResolveNowOptions) {}
+
+// Close implements resolver.Resolver.
+func (noAddresses) Close() {}
+
+// SendMsg implements grpc.ClientStream. It never blocks, and never fails: RecvMsg reports the end of the stream.
 func (s *outStream) SendMsg(m any) error {
-	if s.failed == nil {
-		_ = s.ClientStream.SendMsg(m)
+	if s.failed == nil && s.transport.SendMsg(m) != nil {
+		s.cancel()
 	}
 	return nil
 }
@@ -158,7 +175,8 @@ func (s *outStream) RecvMsg(m any) error {
 	}
 	err := s.failed
 	if err == nil {
-		if err = s.ClientStream.RecvMsg(m); err == nil {
+		err = s.transport.RecvMsg(m)
+		if err == nil {
 			err = errors.New("protocol violation: the peer sent data on a connection on which it should only receive")
 		}
 	}
@@ -178,7 +196,7 @@ func (s *outStream) RecvMsg(m any) error {
 func (s *outStream) answer(m *remote.RemoteMessage) {
 	if s.failed == nil {
 		limit := time.AfterFunc(4*s.p.dialTimeout(), s.cancel)
-		s.failed = s.ClientStream.RecvMsg(m)
+		s.failed = s.transport.RecvMsg(m)
 		limit.Stop()
 	}
 	if _, ok := m.MessageType.(*remote.RemoteMessage_ConnectResponse); ok && s.failed == nil {
@@ -191,12 +209,10 @@ func (s *outStream) answer(m *remote.RemoteMessage) {
 	m.MessageType = &remote.RemoteMessage_ConnectResponse{ConnectResponse: &remote.ConnectResponse{}}
 }
 
-// CloseSend implements grpc.ClientStream.
+// CloseSend implements grpc.ClientStream. The remote calls it when it has stopped using the stream.
 func (s *outStream) CloseSend() error {
-	if s.failed != nil || s.ClientStream == nil {
-		return nil
-	}
-	return s.ClientStream.CloseSend()
+	s.cancel()
+	return nil
 }
 
 // Context implements grpc.ClientStream.
@@ -225,25 +241,3 @@ func streamError(err error) error {
 
 // errClosedLocally is the error of a stream that this server has closed itself.
 var errClosedLocally = errors.New("cut")
-
-// outboundConn is a connection that this server has dialed. If the peer closes it without sending anything, that counts
-// as a failed dial, because a peer that rejects a connection cannot send an error before a gRPC stream is open.
-type outboundConn struct {
-	net.Conn
-	p    *peerConn
-	hint string // the likely causes if the peer closes without sending anything
-	read atomic.Bool
-}
-
-// Read implements net.Conn.
-func (d *outboundConn) Read(b []byte) (int, error) {
-	n, err := d.Conn.Read(b)
-	if n > 0 && !d.read.Swap(true) {
-		// The peer has answered; if clearing the deadline fails, so does the next read.
-		_ = d.SetReadDeadline(time.Time{})
-	}
-	if err != nil && !d.read.Swap(true) && !errors.Is(err, net.ErrClosed) {
-		d.p.dialFailed(fmt.Errorf("%s: %w", d.hint, err))
-	}
-	return n, err
-}

@@ -21,6 +21,10 @@
 // Without a quorum secret or certificates, a stream from an unlisted address must be confirmed before it is accepted:
 // see verify_source_address.go.
 //
-// Backpressure: a server reads a stream only as fast as the actor quorum handles its frames, so a slow receiver blocks
-// the sender's remote. The owner bounds the messages in flight, and with that the queue there.
+// Below the remote, a stream uses one of two transports, which negotiate.go chooses for each connection: packets on plain
+// TCP or TLS (tcp_transport.go, packet.go), or gRPC (grpc_transport.go). The first merges a link's two streams onto one
+// connection. Admission, authentication and the guard are the same for both.
+//
+// Backpressure: a server reads a stream only as fast as the actor quorum handles its frames. A sender never blocks: what
+// the socket does not take is queued. The owner bounds the messages in flight, and with that the queue.
 package link

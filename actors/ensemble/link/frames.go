@@ -29,11 +29,9 @@ const minLinkVersion, maxLinkVersion = 1, 1
 
 const (
 	headerSize = 17
-	// fragmentSize is the maximum payload of a frame. Proto.Actor's remote puts up to batchSize frames into one gRPC
-	// message, which is delivered only when complete. Even on a slow network, that must take less than PeerTimeout. The
-	// receiver accepts gRPC messages of up to maxBatch bytes.
+	// fragmentSize is the maximum payload of a frame. A frame is delivered only when complete, which must take less
+	// than PeerTimeout even on a slow network. The receiver accepts batches of frames of up to maxBatch bytes.
 	fragmentSize = 256 << 10
-	batchSize    = 4
 	maxBatch     = 4 << 20
 	// flowWindow is the size of HTTP/2's flow-control window. Unless it is fixed, gRPC estimates the bandwidth-delay
 	// product, which on a quiet stream costs a ping and two more packets per message.

@@ -160,6 +160,13 @@ type testConn struct {
 	frozen   atomic.Bool
 }
 
+func (c *testConn) Close() error {
+	c.f.mu.Lock()
+	delete(c.f.conns, c)
+	c.f.mu.Unlock()
+	return c.Conn.Close()
+}
+
 func (c *testConn) Write(b []byte) (int, error) {
 	if c.frozen.Load() {
 		return len(b), nil

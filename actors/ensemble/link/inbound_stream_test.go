@@ -245,7 +245,7 @@ func TestGuard_RecoversFromPanics(t *testing.T) {
 	_, a, _ := pair(t, setup{})
 	conn, other := net.Pipe()
 	defer other.Close()
-	who := &inboundConn{Conn: conn, n: a.net}
+	who := &inboundConn{switchableConn: switchableConn{Conn: conn}, n: a.net}
 	if err := a.net.admit(who); err != nil {
 		t.Fatal(err)
 	}

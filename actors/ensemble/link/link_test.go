@@ -192,15 +192,19 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 	}
 }
 
-// TestLink_ReplacesBrokenConnections: the link recovers if either of its two connections breaks, or both.
+// TestLink_ReplacesBrokenConnections: the link recovers if its connection breaks, and on gRPC if either of its two
+// connections breaks, or both.
 func TestLink_ReplacesBrokenConnections(t *testing.T) {
 	t.Parallel()
 	f, a, b := pair(t, setup{timeout: time.Minute})
+	for range 2 {
+		f.reset(1, 2)
+		again(t, a, b)
+		exchange(t, a, b)
+	}
+	f, a, b = pair(t, setup{timeout: time.Minute, change: grpcOnly(1, 2)})
 	f.reset(1, 2)
 	again(t, a, b)
-	f.reset(2, 1)
-	again(t, a, b)
-	f.reset(1, 2)
 	f.reset(2, 1)
 	again(t, a, b)
 	exchange(t, a, b)

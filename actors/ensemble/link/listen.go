@@ -91,9 +91,9 @@ func listenOnFirst(network string, all []string) (l net.Listener, others []strin
 
 // serve starts the gRPC server on the listener first. It also listens on the other addresses, and retries each one
 // until it is available.
-func (n *Network) serve(service remote.RemotingServer, first net.Listener, others []string) {
+func (n *Network) serve(first net.Listener, others []string) {
 	n.server = grpc.NewServer(n.serverOptions()...)
-	remote.RegisterRemotingServer(n.server, service)
+	remote.RegisterRemotingServer(n.server, n.service)
 	go func() { _ = n.server.Serve(first) }() // Serve returns when the gRPC server stops
 	for _, address := range others {
 		l, err := net.Listen(n.network(), address)

@@ -14,8 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/remote"
 	"github.com/rs/zerolog"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"troupe/actors/ensemble/resolver"
 	"troupe/actors/supervise"
@@ -55,6 +54,7 @@ type NetworkOptions struct {
 	FallBackToAnyPort bool
 
 	helloTimeout time.Duration // how long a connection may take to send a valid Hello; 0: defaultHelloTimeout
+	grpcOnly     bool          // the server does not know the TCP transport, like an earlier release; for tests
 }
 
 // Network is this server's transport for all traffic to and from other servers. It must be created before any actor is
@@ -63,6 +63,7 @@ type Network struct {
 	o              NetworkOptions
 	counters       *Counters
 	server         *grpc.Server
+	service        remote.RemotingServer // the receiving side of Proto.Actor's remote
 	receiverActor  *actor.PID
 	events         *eventstream.Subscription
 	addr           net.Addr
@@ -122,8 +123,7 @@ func (n *Network) start() error {
 		return err
 	}
 	n.addr = first.Addr()
-	var service remote.RemotingServer
-	supervise.SpawnOnWorkerPool(n.o.System.Root, func() { service, err = startRemote(n.o.System, n.remoteOptions()) })
+	supervise.WithInlineRemote(n.o.System.Root, func() { n.service, err = startRemote(n.o.System, n.remoteOptions()) })
 	if err == nil {
 		err = n.spawnReceiver()
 	}
@@ -132,7 +132,7 @@ func (n *Network) start() error {
 	}
 	n.events = n.o.System.EventStream.Subscribe(n.onEvent)
 	n.peers.start()
-	n.serve(service, first, others)
+	n.serve(first, others)
 	return nil
 }
 
@@ -147,45 +147,16 @@ func (n *Network) Sender(to wire.ServerID) *actor.PID { return n.peers.get(to).s
 // address.
 func nameOf(id wire.ServerID) string { return "server-" + strconv.FormatInt(int64(id), 10) }
 
-// keepaliveTimeout is gRPC's keepalive timeout. It is at least PeerTimeout, so that the link's heartbeats detect a dead
-// peer before gRPC does.
-func (n *Network) keepaliveTimeout() time.Duration { return max(2*time.Second, n.o.PeerTimeout) }
-
 // remoteOptions configures the outbound side of Proto.Actor's remote.
 func (n *Network) remoteOptions() *remote.Config {
 	c := remote.Configure("", 0,
 		remote.WithAdvertisedHost(nameOf(n.o.Self)),
-		remote.WithEndpointWriterBatchSize(batchSize),
-		remote.WithEndpointWriterQueueSize(256),
-		// gRPC waits until the peer can be reached, instead of failing.
-		remote.WithCallOptions(grpc.WaitForReady(true), grpc.ForceCodecV2(newCodec())),
 		remote.WithDialOptions(
-			grpc.WithTransportCredentials(transport{n}),
-			grpc.WithContextDialer(n.dial),
 			grpc.WithStreamInterceptor(n.open),
-			grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
-			grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: connectTimeout,
-				Backoff: backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.2, Jitter: 0.1, MaxDelay: 100 * time.Millisecond}}),
-			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: n.keepaliveTimeout(), PermitWithoutStream: true})))
+			grpc.WithResolvers(noAddresses{}),
+			grpc.WithTransportCredentials(insecure.NewCredentials())))
 	c.MaxRetryCount = 1
 	return c
-}
-
-// serverOptions configures the gRPC server for inbound streams.
-func (n *Network) serverOptions() []grpc.ServerOption {
-	return []grpc.ServerOption{
-		grpc.Creds(transport{n}),
-		grpc.MaxRecvMsgSize(maxBatch),
-		grpc.ForceServerCodecV2(newCodec()),
-		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow),
-		grpc.MaxConcurrentStreams(1),
-		grpc.MaxHeaderListSize(16 << 10),
-		grpc.ConnectionTimeout(n.o.helloTimeout),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: time.Second, Timeout: n.keepaliveTimeout()}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 500 * time.Millisecond, PermitWithoutStream: true}),
-		grpc.ChainUnaryInterceptor(n.refuseUnary),
-		grpc.ChainStreamInterceptor(n.guard),
-	}
 }
 
 // Addr returns the address on which this server listens.
@@ -227,16 +198,6 @@ func (n *Network) onEvent(event any) {
 			p.published()
 		}
 	}
-}
-
-// connOf returns the peerConn of the server with that name, nil if there is none.
-func (n *Network) connOf(name string) *peerConn {
-	for _, p := range n.peers.all() {
-		if nameOf(p.peer) == name {
-			return p
-		}
-	}
-	return nil
 }
 
 // address returns a server's current quorum address.

@@ -2,11 +2,10 @@ package link
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
-	"slices"
 
 	"github.com/asynkron/protoactor-go/remote"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/runtime/protoiface"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -32,8 +31,9 @@ func newPayload(frame ...[]byte) *payload {
 	for _, part := range frame {
 		size += len(part)
 	}
-	head := protowire.AppendVarint(protowire.AppendTag(nil, fieldValue, protowire.BytesType), uint64(size))
-	return &payload{emptyValue, bytes.Join(slices.Concat([][]byte{head}, frame), nil)}
+	var head [1 + binary.MaxVarintLen32]byte
+	parts := append(make([][]byte, 0, 8), appendFieldHead(head[:0], fieldValue, size))
+	return &payload{emptyValue, bytes.Join(append(parts, frame...), nil)}
 }
 
 // ProtoReflect implements proto.Message.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"google.golang.org/grpc"
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -187,12 +186,15 @@ func (p *peerConn) goodbyeReceived() <-chan struct{} {
 	return c
 }
 
-// retryNow resets gRPC's reconnect backoff.
+// retryNow ends the pause before the next attempt to connect.
 func (p *peerConn) retryNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state == dialing && p.stream != nil {
-		p.stream.conn.ResetConnectBackoff()
+		select {
+		case p.stream.retry <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -255,16 +257,16 @@ func (p *peerConn) ended(s *outStream, why error, forget func()) {
 	}
 }
 
-// outStream wraps an outbound gRPC stream. If the stream cannot be opened, outStream tells Proto.Actor's remote that it
+// outStream is an outbound stream as Proto.Actor's remote sees it. If the stream cannot be opened, outStream tells Proto.Actor's remote that it
 // opened and then broke, because the remote would pause for two seconds after a failed attempt.
 type outStream struct {
-	grpc.ClientStream // nil if the stream could not be opened
-	p                 *peerConn
-	conn              *grpc.ClientConn
-	ctx               context.Context
-	cancel            context.CancelFunc
-	failed            error // why the stream could not be opened
-	answered          bool  // the peer's connect response was awaited; only for the receiving goroutine
-	announced         chan struct{}
-	announce          func() // idempotently signals that the remote has published the stream as connected
+	transport transportStream // nil if the stream could not be opened
+	p         *peerConn
+	retry     chan struct{} // see retryNow
+	ctx       context.Context
+	cancel    context.CancelFunc
+	failed    error // why the stream could not be opened
+	answered  bool  // the peer's connect response was awaited; only for the receiving goroutine
+	announced chan struct{}
+	announce  func() // idempotently signals that the remote has published the stream as connected
 }

@@ -127,8 +127,8 @@ func (t *peerConns) forget(p *peerConn) {
 	}
 }
 
-// streaming returns the peerConn with the given logical name, and reports whether that peer has been removed. Unlike
-// Network.connOf, it also finds removed peers that still have a stream.
+// streaming returns the peerConn with the given logical name, and reports whether that peer has been removed. It
+// also finds removed peers that still have a stream.
 func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

@@ -14,7 +14,7 @@ const receiverID = "quorum"
 // receiverActor is the actor that receives the frames of all peers from the remote. The guard passes on a stream's next frame
 // only after the actor has acknowledged the previous one.
 //
-// Invariant: the mailbox has at most one frame per stream. Further frames stay in HTTP/2's window, which applies
+// Invariant: the mailbox has at most one frame per stream. Further frames stay in the socket, which applies
 // backpressure to the peer.
 type receiverActor struct{}
 

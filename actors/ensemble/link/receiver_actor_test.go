@@ -23,12 +23,12 @@ func (c counted) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// TestReceiverActor_AppliesBackpressure: while the receiver actor is busy, a peer can send at most one HTTP/2
-// flow-control window, and the mailbox has one frame from each other stream. Afterwards all messages arrive on the
+// TestReceiverActor_AppliesBackpressure: while the receiver actor is busy, a peer can send only what the sockets
+// buffer, and the mailbox has one frame from each other stream. Afterwards all messages arrive on the
 // right links.
 func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 	t.Parallel()
-	const messages, size = 100, 200_000
+	const messages, size = 200, 200_000
 	var written atomic.Int64
 	f, o := newTestNetwork(), setup{timeout: 10 * waitTimeout}
 	counting := o
@@ -42,27 +42,27 @@ func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 			return counted{c, &written}, nil
 		}
 	}
-	slow := f.start(t, 1, []wire.ServerID{2, 3}, o)
-	senders := []*testServer{f.start(t, 2, []wire.ServerID{1}, counting), f.start(t, 3, []wire.ServerID{1}, o)}
+	slow := f.start(t, 4, []wire.ServerID{2, 3}, o) // has the highest id, so that the counted connection is kept
+	senders := []*testServer{f.start(t, 2, []wire.ServerID{4}, counting), f.start(t, 3, []wire.ServerID{4}, o)}
 	awaitLinkUp(t, slow, senders[0])
 	awaitLinkUp(t, slow, senders[1])
 
 	busy, free := make(chan struct{}), make(chan struct{})
 	hold := func([]byte) error { close(busy); <-free; return nil }
 	slow.links[2].deliver.Store(&hold)
-	senders[0].send(1, one([]byte("hold")))
+	senders[0].send(4, one([]byte("hold")))
 	receive(t, "the actor is busy", busy)
 	slow.links[2].deliver.Store(nil)
 	for _, s := range senders {
 		for i := range messages {
-			s.send(1, one(append([]byte{byte(s.id), byte(i)}, make([]byte, size)...)))
+			s.send(4, one(append([]byte{byte(s.id), byte(i)}, make([]byte, size)...)))
 		}
 	}
 	process, _ := slow.system.ProcessRegistry.GetLocal(receiverID)
 	waiting := func() int { return new(supervise.MailboxProbe).QueueLength(process) }
-	wait.Until(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
-	if n, frames := written.Load(), waiting(); n > flowWindow+maxBatch || frames != 1 {
-		t.Errorf("%d bytes were sent and %d frames are in the mailbox, want at most %d bytes and 1 frame", n, frames, flowWindow+maxBatch)
+	wait.Until(t, "the socket fills, and a frame waits", func() bool { return written.Load() > size && waiting() > 0 })
+	if n, frames := written.Load(), waiting(); n >= messages*size || frames != 1 {
+		t.Errorf("%d bytes were sent and %d frames are in the mailbox, want fewer than %d bytes and 1 frame", n, frames, messages*size)
 	}
 	close(free)
 	for _, s := range senders {

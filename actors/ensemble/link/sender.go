@@ -143,11 +143,12 @@ type incoming struct {
 
 // begin enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
 // maximum message size.
-func (w *incoming) begin(link, limit uint64, deliver func([]byte) error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.up, w.link, w.limit, w.deliver, w.joining = true, link, limit, deliver, reassembly{}
-	w.received.Store(0)
+func (in *inbound) begin(link, limit uint64, deliver func([]byte) error) {
+	in.peerConn.allowMerge(in.conn)
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.up, in.link, in.limit, in.deliver, in.joining = true, link, limit, deliver, reassembly{}
+	in.received.Store(0)
 }
 
 // end closes the inbound direction. After it returns, no message is delivered.

@@ -1,0 +1,193 @@
+package link
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// tcpPreface is the first thing that each side sends on a connection of the TCP transport, inside TLS if there is TLS.
+// It has the length and the first byte of HTTP/2's preface, so a server that knows only gRPC answers with HTTP/2's
+// settings, and closes the connection without logging an error. The NUL tells a service mesh that this is not HTTP.
+const tcpPreface = "P\x00troupe peer packets 1\n"
+
+// After the preface, a connection carries packets: one byte for the kind, the length of the body in three bytes
+// (big-endian), and the body.
+const (
+	packetMessage  byte = iota + 1 // a RemoteMessage of Proto.Actor's remote, as protobuf
+	packetStatus                   // ends a stream: a gRPC status code in one byte, and the reason as text
+	packetMerge                    // empty; see tcp_transport.go
+	packetMergeAck                 // empty
+)
+
+const (
+	packetHeaderSize = 4
+	maxStatusBytes   = 16 << 10
+	// ioBufferSize is the size of a connection's read buffer, and the size up to which data are copied to save a write.
+	ioBufferSize = 64 << 10
+)
+
+var errBadPacket = errors.New("protocol error: the peer sent a malformed packet")
+
+// readPacket reads a packet whose body has at most limit bytes. The caller owns the body.
+func readPacket(r *bufio.Reader, limit int) (kind byte, body []byte, err error) {
+	head, err := r.Peek(packetHeaderSize)
+	if err != nil {
+		return 0, nil, err
+	}
+	kind, size := head[0], int(binary.BigEndian.Uint32(head)&0xffffff)
+	var valid bool
+	switch kind {
+	case packetMessage:
+		valid = size <= limit
+	case packetStatus:
+		valid = size >= 1 && size <= min(limit, maxStatusBytes)
+	case packetMerge, packetMergeAck:
+		valid = size == 0
+	}
+	if !valid {
+		return 0, nil, fmt.Errorf("%w (type %d, %d bytes)", errBadPacket, kind, size)
+	}
+	_, _ = r.Discard(packetHeaderSize) // cannot fail after Peek
+	if size <= r.Buffered() {
+		buffered, _ := r.Peek(size)
+		body = bytes.Clone(buffered) // unlike make, this does not zero the memory first
+		_, _ = r.Discard(size)
+		return kind, body, nil
+	}
+	body = make([]byte, size)
+	if _, err := io.ReadFull(r, body); err != nil {
+		return 0, nil, err
+	}
+	return kind, body, nil
+}
+
+func appendPacketHeader(b []byte, kind byte, size int) []byte {
+	return binary.BigEndian.AppendUint32(b, uint32(kind)<<24|uint32(size))
+}
+
+// decodeStatus returns the error in the body of a packetStatus. It is never nil.
+func decodeStatus(body []byte) error {
+	code := codes.Code(body[0])
+	if code == codes.OK {
+		code = codes.Unavailable
+	}
+	return status.Error(code, strings.ToValidUTF8(string(body[1:]), "?"))
+}
+
+// packetConn is a connection of the TCP transport. One goroutine at a time reads it. Any goroutine may write, and never
+// blocks. A failed write is not reported: the reader sees the connection end, after the packets that the peer has sent.
+type packetConn struct {
+	reader *bufio.Reader
+	codec  codec
+	socket io.Closer
+
+	writeMu sync.Mutex
+	writer  io.Writer // a socketWriter, or TLS on top of one
+	parts   [][]byte  // scratch space for an encoded message
+	scratch []byte    // scratch space for the bytes of one write
+
+	closeOnce sync.Once
+	closed    chan struct{}
+	cause     error // why the connection was closed, as a gRPC status; set before closed is closed
+}
+
+// newPacketConn returns a packetConn that reads and writes stream, which is socket or TLS on top of it.
+func newPacketConn(stream io.ReadWriter, socket io.Closer) *packetConn {
+	return &packetConn{reader: bufio.NewReaderSize(stream, ioBufferSize), writer: stream, socket: socket,
+		codec: newCodec(), closed: make(chan struct{})}
+}
+
+// errCanceled is the cause of a connection that this server has closed.
+var errCanceled = status.Error(codes.Canceled, "closed by this server")
+
+// close closes the socket at once, dropping unsent data. It returns the cause that the first call has given.
+func (c *packetConn) close(cause error) error {
+	c.closeOnce.Do(func() {
+		c.cause = cause
+		close(c.closed)
+		_ = c.socket.Close() // nothing depends on unsent data
+	})
+	return c.cause
+}
+
+func (c *packetConn) cancel() { _ = c.close(errCanceled) }
+
+// read returns the kind of the next packet, and decodes a packetMessage into m. A packetStatus is returned as an error.
+// After any error except errBadPacket, which the peer should still be told, the connection is closed.
+func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err error) {
+	kind, body, err := readPacket(c.reader, limit)
+	switch {
+	case errors.Is(err, errBadPacket):
+		return 0, err
+	case errors.Is(err, net.ErrClosed):
+		return 0, c.close(errCanceled)
+	case err != nil:
+		return 0, c.close(status.Error(codes.Unavailable, cause(err)))
+	case kind == packetStatus:
+		return 0, c.close(decodeStatus(body))
+	case kind == packetMessage:
+		if err := c.codec.decode(body, m); err != nil {
+			return 0, fmt.Errorf("%w: %w", errBadPacket, err)
+		}
+	}
+	return kind, nil
+}
+
+// writeMessage writes a packetMessage. It fails only if m cannot be encoded.
+func (c *packetConn) writeMessage(m *remote.RemoteMessage) error {
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	parts, err := c.codec.encode(c.parts[:0], m)
+	if err != nil {
+		return err
+	}
+	c.writeLocked(packetMessage, parts...)
+	clear(parts)
+	c.parts = parts
+	return nil
+}
+
+// writeStatus tells the peer why its stream has ended.
+func (c *packetConn) writeStatus(err error) {
+	s := status.Convert(err)
+	c.write(packetStatus, []byte{byte(s.Code())}, []byte(s.Message()[:min(len(s.Message()), maxStatusBytes-1)]))
+}
+
+// write writes a packet whose body is the concatenation of parts.
+func (c *packetConn) write(kind byte, parts ...[]byte) {
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	c.writeLocked(kind, parts...)
+}
+
+func (c *packetConn) writeLocked(kind byte, parts ...[]byte) {
+	size := 0
+	for _, part := range parts {
+		size += len(part)
+	}
+	b := appendPacketHeader(c.scratch[:0], kind, size)
+	for _, part := range parts {
+		if len(b)+len(part) <= ioBufferSize {
+			b = append(b, part...)
+			continue
+		}
+		_, _ = c.writer.Write(b) // see packetConn for why write errors are dropped
+		_, _ = c.writer.Write(part)
+		b = b[:0]
+	}
+	if len(b) > 0 {
+		_, _ = c.writer.Write(b)
+	}
+	c.scratch = b
+}

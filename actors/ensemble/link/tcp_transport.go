@@ -1,0 +1,206 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+)
+
+// The TCP transport carries the streams of Proto.Actor's remote as packets on plain connections. A message is written by
+// the goroutine that sends it, and delivered by the goroutine that reads it.
+//
+// Each server dials the other, because the handshake proves that each is reachable at its listed address. Once the link
+// is up, the two streams are merged onto one connection, so that TCP's acknowledgements travel with data. The server
+// with the higher id moves its stream, between two messages:
+//
+//	on the connection that it has dialed     packetMerge: the stream continues on the other connection
+//	on the connection that it has accepted   packetMerge: the stream continues here
+//
+// The other server answers the first with packetMergeAck, and that connection is closed. From then on, the end of either
+// stream ends both.
+
+// tcpOutbound is the sending end of a stream.
+type tcpOutbound struct {
+	ctx    context.Context
+	dialed *packetConn
+	// mergeTarget is the accepted connection that the stream should move to, from when the link is up.
+	mergeTarget atomic.Pointer[packetConn]
+	merged      atomic.Bool   // the stream has moved to mergeTarget
+	released    chan struct{} // closed when the peer has moved its stream to dialed, which tcpInbound then reads
+}
+
+func newTCPOutbound(ctx context.Context, dialed *packetConn) *tcpOutbound {
+	context.AfterFunc(ctx, dialed.cancel)
+	return &tcpOutbound{ctx: ctx, dialed: dialed, released: make(chan struct{})}
+}
+
+// SendMsg implements transportStream.
+func (s *tcpOutbound) SendMsg(message any) error {
+	m, conn := message.(*remote.RemoteMessage), s.dialed
+	// The peer can merge only when its link is up too, which the last Hello brings about.
+	if target := s.mergeTarget.Load(); target != nil && (s.merged.Load() || !isHello(m)) {
+		if !s.merged.Swap(true) {
+			context.AfterFunc(s.ctx, target.cancel)
+			s.dialed.write(packetMerge)
+			target.write(packetMerge)
+		}
+		conn = target
+	}
+	return conn.writeMessage(m)
+}
+
+// isHello reports whether a batch starts with a Hello.
+func isHello(m *remote.RemoteMessage) bool {
+	envelopes := m.GetMessageBatch().GetEnvelopes()
+	if len(envelopes) == 0 {
+		return false
+	}
+	value, _ := leadingField(fieldValue, envelopes[0].MessageData)
+	return len(value) > 0 && value[0] == kindHello
+}
+
+// RecvMsg implements transportStream.
+func (s *tcpOutbound) RecvMsg(message any) error {
+	kind, err := s.dialed.read(message.(*remote.RemoteMessage), maxUnauthenticatedBytes)
+	conn := s.dialed
+	switch {
+	case err != nil || kind == packetMessage:
+		return err
+	case kind == packetMerge && !s.merged.Load():
+		close(s.released)
+	case kind == packetMergeAck && s.merged.Load():
+		s.dialed.cancel()
+		conn = s.mergeTarget.Load()
+	default:
+		return errBadPacket
+	}
+	<-conn.closed
+	return conn.cause
+}
+
+// tcpInbound is the receiving end of a stream. It implements grpc.ServerStream for Proto.Actor's remote.
+type tcpInbound struct {
+	ctx      context.Context
+	cancel   context.CancelFunc
+	socket   *inboundConn
+	accepted *packetConn
+	current  *packetConn                 // the connection that carries the stream; only for the reading goroutine
+	reverse  atomic.Pointer[tcpOutbound] // the link's other stream, if the peer may merge onto its connection
+}
+
+// serveTCP answers the preface of a connection, and passes its stream to Proto.Actor's remote. stream is a, or TLS on
+// top of it.
+func (n *Network) serveTCP(a *inboundConn, stream net.Conn) {
+	a.writer = newSocketWriter(a.Conn)
+	s := &tcpInbound{socket: a, accepted: newPacketConn(stream, a)}
+	s.current = s.accepted
+	s.ctx, s.cancel = context.WithCancel(peer.NewContext(n.done, &peer.Peer{Addr: a.RemoteAddr(), AuthInfo: a}))
+	context.AfterFunc(s.ctx, s.accepted.cancel)
+	a.tcp.Store(s)
+	_, _ = io.WriteString(stream, tcpPreface) // if this fails, so does the first read
+	go func() {
+		err := n.guard(n.service, s, nil, remote.Remoting_ServiceDesc.Streams[0].Handler)
+		s.current.writeStatus(err)
+		time.AfterFunc(statusLinger, s.cancel)
+	}()
+}
+
+// statusLinger is how long a connection stays open after its stream has ended, so that the peer receives the reason.
+const statusLinger = time.Second
+
+// RecvMsg implements grpc.ServerStream.
+func (s *tcpInbound) RecvMsg(message any) error {
+	for {
+		limit := maxBatch
+		if !s.socket.trusted.Load() {
+			limit = maxUnauthenticatedBytes
+		}
+		kind, err := s.current.read(message.(*remote.RemoteMessage), limit)
+		switch {
+		case err != nil:
+		case kind == packetMessage:
+			return nil
+		case kind == packetMerge && s.socket.trusted.Load():
+			err = s.followMerge()
+		default:
+			err = fmt.Errorf("%w (unexpected type %d)", errBadPacket, kind)
+		}
+		if errors.Is(err, errBadPacket) {
+			n := s.socket.n
+			n.counters.BadFrames.Add(1)
+			n.counters.StreamsRefused.Add(1)
+			n.logRefusal(s.socket, "stream refused: malformed or unexpected message", err)
+			return status.Error(codes.FailedPrecondition, err.Error())
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// followMerge continues the stream on the connection that this server has dialed.
+func (s *tcpInbound) followMerge() error {
+	out := s.reverse.Swap(nil)
+	if out == nil { // the peer's link came up just as this server's outbound stream ended
+		return status.Error(codes.Unavailable, "the connection in the other direction has ended")
+	}
+	select {
+	case <-out.released:
+	case <-out.dialed.closed:
+		return out.dialed.cause
+	case <-s.ctx.Done():
+		return errCanceled
+	}
+	s.current = out.dialed
+	context.AfterFunc(s.ctx, out.dialed.cancel)
+	s.accepted.write(packetMergeAck)
+	go func() {
+		_, _ = s.accepted.reader.ReadByte() // returns when the peer has the acknowledgement, and closes its end
+		_ = s.socket.Conn.Close()           // not drop, which would end the stream
+	}()
+	return nil
+}
+
+// SendMsg implements grpc.ServerStream. The remote sends only its connect response.
+func (s *tcpInbound) SendMsg(message any) error {
+	return s.accepted.writeMessage(message.(*remote.RemoteMessage))
+}
+
+// Context implements grpc.ServerStream.
+func (s *tcpInbound) Context() context.Context { return s.ctx }
+
+// SetHeader implements grpc.ServerStream. The transport has no metadata.
+func (*tcpInbound) SetHeader(metadata.MD) error { return nil }
+
+// SendHeader implements grpc.ServerStream.
+func (*tcpInbound) SendHeader(metadata.MD) error { return nil }
+
+// SetTrailer implements grpc.ServerStream.
+func (*tcpInbound) SetTrailer(metadata.MD) {}
+
+// allowMerge lets the two streams of a link that has come up share one connection, if both use the TCP transport.
+func (p *peerConn) allowMerge(accepted *inboundConn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	in := accepted.tcp.Load()
+	if in == nil || p.state != open {
+		return
+	}
+	switch out, ok := p.stream.transport.(*tcpOutbound); {
+	case !ok:
+	case p.n.o.Self > p.peer:
+		out.mergeTarget.Store(in.accepted)
+	default:
+		in.reverse.Store(out)
+	}
+}
