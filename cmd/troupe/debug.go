@@ -37,10 +37,9 @@ The bundle has no passwords, keys or secrets, and no znode data. It does have ho
 names, client addresses, user names, and the znode paths that the log and the
 metrics mention.
 
-The command collects from the other members through their admin servers. If a
-member's admin server is unreachable, the bundle has only what its client port
-reports, so run the command on that machine, too. Missing items are printed, and
-listed in errors.txt. The exit status is 1 only if nothing could be collected.
+Any one member collects from the others. Missing items are printed, and listed in
+errors.txt. If no server answers, the bundle has this machine's configuration and
+log files; if there are none either, no bundle is written and the exit status is 1.
 
 ` + targetHelp
 
@@ -118,7 +117,8 @@ func (t *target) writeBundle(ctx context.Context, to string, profile time.Durati
 		return nil, err
 	}
 	b := &bundle{files: make(map[string][]byte), missing: []string{}}
-	if err = t.collect(ctx, b, profile); len(b.files) > 0 {
+	err = t.collect(ctx, b, profile)
+	if len(b.files) > 0 {
 		slices.Sort(b.missing)
 		b.add("errors.txt", []byte(strings.Join(append(slices.Clip(b.missing), ""), "\n")), nil)
 		b.add("collector.txt", fmt.Appendf(nil, "%v\n%s\n", version.ReadBuild(), time.Now().UTC().Format(time.RFC3339)), nil)
@@ -135,6 +135,8 @@ func (t *target) writeBundle(ctx context.Context, to string, profile time.Durati
 func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) error {
 	if t.cfg != nil {
 		b.addLocal(t.file.path, t.cfg)
+	} else if t.socketConfig != nil {
+		b.addLocal("", t.socketConfig)
 	}
 	_, report, err := t.health(ctx)
 	if err != nil {
@@ -209,7 +211,8 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminCl
 	for i, one := range public {
 		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 		_, body, err := admin.GetUnauthenticated(ctx, one[1])
-		if cancel(); err != nil && i == 0 {
+		cancel()
+		if err != nil && i == 0 {
 			return err
 		}
 		b.add(dir+one[0], body, err)

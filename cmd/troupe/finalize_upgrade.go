@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -34,7 +35,7 @@ type operation struct {
 // returns its result both as a line of text and as a value for --json.
 func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
 	o.target.bind(cmd)
-	cmd.Flags().DurationVar(&o.wait, "wait", 30*time.Second, "how long the command may take")
+	cmd.Flags().DurationVar(&o.wait, "wait", cmp.Or(o.wait, 30*time.Second), "how long the command may take")
 	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.open(cmd); err != nil {

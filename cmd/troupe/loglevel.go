@@ -3,56 +3,147 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/logs"
+	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
+	"troupe/wire"
 )
 
-const logLevelLong = `Print the log level of a running server, or change it with --set. The change
-applies to this one server, until it restarts or the --for duration has passed.
+const logLevelLong = `Print the log level of all members, or change it with --set. The change lasts
+until a server restarts, or the --for duration has passed. --member limits the
+command to one server.
+
+The first line is the level of the selected server. Each member with another
+level follows on a line of its own.
 
 ` + targetHelp
 
+const logLevelExample = `  troupe log-level zoo.cfg
+  troupe log-level zoo.cfg --set debug --for 10m
+  troupe log-level zoo.cfg --set trace --for 1m --member 2`
+
+// logLevel is a server's answer to the admin commands log_level and set_log_level.
+type logLevel struct {
+	Level string `json:"level,omitempty"`
+	Until string `json:"until,omitempty"`
+}
+
+func (l logLevel) String() string {
+	if l.Until != "" {
+		return l.Level + " until " + l.Until
+	}
+	return l.Level
+}
+
+// logLevelResult is the output of 'troupe log-level --json'.
+type logLevelResult struct {
+	remote.Result
+	logLevel
+	Servers []memberLogLevel `json:"servers"`
+}
+
+type memberLogLevel struct {
+	serverAnswer
+	logLevel
+}
+
+type logLevelCommand struct {
+	target
+	level, member  string
+	duration, wait time.Duration
+	asJSON         bool
+}
+
 func newLogLevel() *cobra.Command {
-	var level string
-	var duration time.Duration
-	cmd := new(operation).bind(&cobra.Command{
+	var l logLevelCommand
+	cmd := &cobra.Command{
 		Use:     "log-level",
-		Short:   "Print or change the log level of a running server",
+		Short:   "Print or change the log level of the running servers",
 		Long:    logLevelLong,
-		Example: "  troupe log-level zoo.cfg\n  troupe log-level zoo.cfg --set debug --for 10m",
-		PreRunE: func(cmd *cobra.Command, args []string) error {
-			cmd.PreRun(cmd, args) // cobra skips PreRun if PreRunE is set, so call it here
-			if !cmd.Flags().Changed("set") && duration != 0 || duration < 0 {
+		Example: logLevelExample,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !cmd.Flags().Changed("set") && l.duration != 0 || l.duration < 0 {
 				return &usageError{errors.New("--for needs --set and a positive duration, as in --set debug --for 10m")}
 			}
-			if _, err := logs.ParseLevel(level); err != nil && cmd.Flags().Changed("set") {
+			if _, err := logs.ParseLevel(l.level); err != nil && cmd.Flags().Changed("set") {
 				return &usageError{err}
 			}
-			return nil
+			if err := l.open(cmd); err != nil {
+				return err
+			}
+			return l.run(cmd)
 		},
-	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-		answer := struct {
-			remote.Result
-			Level string `json:"level"`
-			Until string `json:"until,omitempty"`
-		}{Result: remote.ResultOf(nil)}
-		method, command := http.MethodGet, "log_level"
-		if level != "" {
-			method, command = http.MethodPost, "set_log_level?"+url.Values{"level": {level}, "for": {duration.String()}}.Encode()
-		}
-		err := admin.Command(ctx, method, command, &answer)
-		if answer.Until != "" {
-			return answer.Level + " until " + answer.Until, answer, err
-		}
-		return answer.Level, answer, err
-	})
-	cmd.Flags().StringVar(&level, "set", "", "the new level: trace, debug, info, warn or error")
-	cmd.Flags().DurationVar(&duration, "for", 0, "return to the earlier level after this time")
+	}
+	l.bind(cmd)
+	cmd.Flags().StringVar(&l.level, "set", "", "the new level: trace, debug, info, warn or error")
+	cmd.Flags().DurationVar(&l.duration, "for", 0, "return to the earlier level after this time")
+	cmd.Flags().StringVar(&l.member, "member", "", "only this server: its id, or self")
+	cmd.Flags().DurationVar(&l.wait, "wait", 30*time.Second, "how long the command may take")
+	cmd.Flags().BoolVar(&l.asJSON, "json", false, "print one JSON object")
 	return cmd
+}
+
+func (l *logLevelCommand) run(cmd *cobra.Command) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), l.wait)
+	defer cancel()
+	members, err := l.selectedMembers(ctx)
+	if err != nil {
+		return err
+	}
+	method, command := http.MethodGet, "log_level"
+	if l.level != "" {
+		method, command = http.MethodPost, "set_log_level?"+url.Values{"level": {l.level}, "for": {l.duration.String()}}.Encode()
+	}
+	levels, servers, err := askMembers[logLevel](ctx, members, method, command)
+	if err != nil {
+		return err
+	}
+	r := logLevelResult{Result: remote.ResultOf(nil)}
+	for i, m := range members {
+		r.Servers = append(r.Servers, memberLogLevel{servers[i], levels[i]})
+		if m.err == nil && (m.isTarget || r.Level == "") {
+			r.logLevel = levels[i]
+		}
+	}
+	if l.asJSON {
+		return cli.PrintJSON(cmd.OutOrStdout(), r)
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(servers), ""))
+	fmt.Fprintln(cmd.OutOrStdout(), r.logLevel)
+	for _, s := range r.Servers {
+		if s.Error == "" && s.Level != r.Level {
+			fmt.Fprintf(cmd.OutOrStdout(), "server %d: %v\n", s.ID, s.logLevel)
+		}
+	}
+	return nil
+}
+
+// selectedMembers returns the members that --member selects.
+func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, error) {
+	members, err := l.admins(ctx)
+	if err != nil || len(members) == 0 { // a server that is not a member yet, or is down, reports no members
+		admin, err := l.admin(ctx)
+		return []memberAdmin{{isTarget: true, admin: admin}}, err
+	}
+	if l.member == "" {
+		return members, nil
+	}
+	members = slices.DeleteFunc(members, func(m memberAdmin) bool { return !isSelected(l.member, m.ID, m.isTarget) })
+	if len(members) == 0 {
+		return nil, remote.Errorf(remote.PreconditionFailed, "--member %s matches no member: see 'troupe ensemble members' for the server ids", printable(l.member))
+	}
+	return members, nil
+}
+
+func isSelected(member string, id wire.ServerID, isTarget bool) bool {
+	return member == fmt.Sprint(id) || member == "self" && isTarget
 }

@@ -75,7 +75,11 @@ func newSessions() *cobra.Command {
 }
 
 func listSessions(cmd *cobra.Command, t *target, client string, asJSON bool) error {
-	answers, servers, err := askMembers[sessionsResult](cmd.Context(), t, "sessions?client="+url.QueryEscape(client))
+	members, err := t.admins(cmd.Context())
+	if err != nil {
+		return err
+	}
+	answers, servers, err := askMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?client="+url.QueryEscape(client))
 	if err != nil {
 		return err
 	}
@@ -115,12 +119,36 @@ func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
 		remote.Result
 		Session string `json:"session"`
 	}
-	if err := admin.Command(ctx, http.MethodPost, "end_session?session="+url.QueryEscape(id), &r); err != nil {
+	command := "end_session?session=" + url.QueryEscape(id)
+	err = admin.Command(ctx, http.MethodPost, command, &r)
+	if remote.CodeOf(err) == remote.PreconditionFailed { // only its own server knows a local session
+		if owner := ownerOfSession(ctx, t, id); owner != nil {
+			defer owner.Close()
+			err = owner.Command(ctx, http.MethodPost, command, &r)
+		}
+	}
+	if err != nil {
 		return err
 	}
-	if r.Result = remote.ResultOf(nil); asJSON {
+	r.Result = remote.ResultOf(nil)
+	if asJSON {
 		return cli.PrintJSON(cmd.OutOrStdout(), r)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", printable(r.Session))
 	return err
+}
+
+// ownerOfSession returns the admin API of the member to which a session is connected, or nil if none reports it.
+func ownerOfSession(ctx context.Context, t *target, id string) *remote.AdminClient {
+	members, err := t.admins(ctx)
+	if err != nil {
+		return nil
+	}
+	answers, _, _ := askMembers[sessionsResult](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
+	for i, a := range answers {
+		if a.Total == 1 && !members[i].isTarget {
+			return members[i].admin
+		}
+	}
+	return nil
 }

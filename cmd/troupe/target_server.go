@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"slices"
@@ -30,7 +28,10 @@ const targetHelp = `Select a server in one of three ways:
 
   zoo.cfg           on the server's machine; no password needed as the server's user or root
   --server HOSTS    by client port, as in zoo1:2181,zoo2:2181
-  --admin URL       by admin server, as in https://zoo1:8080`
+  --admin URL       by admin server, as in https://zoo1:8080
+
+Without these or $TROUPE_CONFIG, the command uses the server that runs in
+./troupe-data, at 127.0.0.1:2181, or with /etc/troupe/zoo.cfg, in that order.`
 
 // probeTimeout is how long one server may take to report the ensemble's health.
 const probeTimeout = 3 * time.Second
@@ -45,6 +46,8 @@ type target struct {
 	id      *remote.Identity
 	cfg     *config.Config // nil with --server or --admin
 	servers []string       // the addresses from --server
+	// socketConfig locates the local socket of a default server that was found by its client port; otherwise nil.
+	socketConfig *config.Config
 }
 
 func (t *target) bind(cmd *cobra.Command) {
@@ -66,13 +69,18 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 		if t.servers, _, err = client.ParseServers(t.server); err != nil {
 			return &usageError{err}
 		}
-	case t.http == "":
+	case t.file.path != "":
 		if t.cfg, err = t.file.loadFullOrPartial(); err != nil {
 			return err
 		}
 	}
-	if t.id, err = t.login.Resolve(cmd.ErrOrStderr()); err == nil && t.http != "" {
+	t.id, err = t.login.Resolve(cmd.ErrOrStderr())
+	switch {
+	case err != nil:
+	case t.http != "":
 		_, err = t.id.AdminClientAt(t.http)
+	case t.server == "" && t.cfg == nil:
+		t.findDefault(cmd.Context())
 	}
 	return err
 }
@@ -91,6 +99,8 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 	switch {
 	case t.cfg != nil:
 		return t.id.LocalAdminClient(ctx, t.cfg)
+	case t.socketConfig != nil:
+		return t.id.LocalAdminClient(ctx, t.socketConfig)
 	case t.http != "":
 		return t.id.AdminClientAt(t.http)
 	}
@@ -137,30 +147,6 @@ func (t *target) isLocal() bool {
 
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// memberAdmin is the admin API of one member, or the reason why it is out of reach.
-type memberAdmin struct {
-	health.Member
-	admin *remote.AdminClient
-	err   error
-}
-
-// admins returns the admin API of every member of the target's ensemble.
-func (t *target) admins(ctx context.Context) ([]memberAdmin, error) {
-	self, r, err := t.health(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all := make([]memberAdmin, len(r.Members))
-	for i, m := range r.Members {
-		if all[i].Member = m; m.ID == self && t.server == "" || r.Standalone {
-			all[i].admin, all[i].err = t.admin(ctx)
-		} else {
-			all[i].admin, all[i].err = t.adminOf(m)
-		}
-	}
-	return all, nil
-}
-
 // health returns the ensemble's health and the target server's id, which is wire.Nobody if unknown. If the target has
 // no leader, the other members are asked too, because the target may be partitioned from a healthy ensemble.
 func (t *target) health(ctx context.Context) (self wire.ServerID, r health.Report, err error) {
@@ -192,7 +178,7 @@ func (t *target) health(ctx context.Context) (self wire.ServerID, r health.Repor
 
 // ownHealth fetches the health report from the target server only, without asking other members.
 func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
-	if t.server != "" {
+	if t.server != "" && t.socketConfig == nil {
 		return members.FetchHealth(ctx, t.id.TLS, t.servers)
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -202,15 +188,7 @@ func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
 		return health.Report{}, err
 	}
 	defer admin.Close()
-	return fetchHealth(ctx, admin)
-}
-
-func fetchHealth(ctx context.Context, admin *remote.AdminClient) (r health.Report, err error) {
-	status, body, err := admin.GetUnauthenticated(ctx, "/health")
-	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
-		err = fmt.Errorf("the admin server answered /health with HTTP status %d and no health report: it may be running an earlier release", status)
-	}
-	return r, err
+	return admin.Health(ctx)
 }
 
 // healthByList builds a health report by probing every member listed in zoo.cfg or, with --server, in

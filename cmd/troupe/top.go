@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"text/tabwriter"
 	"time"
@@ -24,7 +23,6 @@ import (
 	"troupe/actors/admission"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
-	"troupe/wire"
 )
 
 const topLong = `Show the clients and the paths with the most load, across the ensemble.
@@ -59,12 +57,6 @@ type topResult struct {
 	Servers []serverAnswer          `json:"servers"`
 	Clients []admission.ClientUsage `json:"clients"`
 	Paths   []admission.PathUsage   `json:"paths"`
-}
-
-// serverAnswer says whether a member has answered.
-type serverAnswer struct {
-	ID    wire.ServerID `json:"id"`
-	Error string        `json:"error,omitempty"`
 }
 
 type topCommand struct {
@@ -149,39 +141,6 @@ func redraw(screen *os.File, view []byte) error {
 	return err
 }
 
-// askTimeout limits running one admin command on all members.
-const askTimeout = 10 * time.Second
-
-// askMembers runs an admin command on all members at once. It fails only if none answers.
-func askMembers[T any](ctx context.Context, t *target, command string) (answers []T, servers []serverAnswer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	members, err := t.admins(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	answers, servers = make([]T, len(members)), make([]serverAnswer, len(members))
-	var all sync.WaitGroup
-	for i := range members {
-		if m := &members[i]; m.err == nil {
-			all.Go(func() {
-				defer m.admin.Close()
-				m.err = m.admin.Command(ctx, http.MethodGet, command, &answers[i])
-			})
-		}
-	}
-	all.Wait()
-	for i, m := range members {
-		if servers[i].ID = m.ID; m.err != nil {
-			servers[i].Error, err = m.err.Error(), cmp.Or(err, m.err)
-		}
-	}
-	if slices.ContainsFunc(servers, func(s serverAnswer) bool { return s.Error == "" }) {
-		err = nil
-	}
-	return answers, servers, err
-}
-
 // collect fetches the ensemble-wide statistics from the target, which gathers them from the other members. If that
 // fails, as it does when the target has no leader, collect tries the other members.
 func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
@@ -230,16 +189,6 @@ func (t *topCommand) render(r topResult) []byte {
 	}
 	_ = w.Flush() // a bytes.Buffer does not fail
 	return b.Bytes()
-}
-
-// missingServers returns a line for each server that has not answered.
-func missingServers(all []serverAnswer) (lines []string) {
-	for _, s := range all {
-		if s.Error != "" {
-			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, printable(s.Error)))
-		}
-	}
-	return lines
 }
 
 func clientNotes(u admission.ClientUsage) string {

@@ -46,7 +46,7 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
 	}
 	for pause(ctx) {
-		r, err := fetchHealth(ctx, admin)
+		r, err := admin.Health(ctx)
 		switch {
 		case err != nil || r.Status == health.Unavailable || r.LeaderID == answer.From:
 		case r.LeaderID == answer.To:

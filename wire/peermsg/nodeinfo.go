@@ -62,6 +62,12 @@ type NodeInfo struct {
 	// UsageRequest asks for a response with only Usage: the server's busiest clients and paths, for "troupe top".
 	UsageRequest bool            `json:"UsageRequest,omitempty"`
 	Usage        json.RawMessage `json:"Usage,omitempty"`
+
+	// These fields relay an admin request between members; package link describes the exchange.
+	AdminOffer    *AdminTicket   `json:"AdminOffer,omitempty"`
+	AdminClaim    *AdminTicket   `json:"AdminClaim,omitempty"`
+	AdminRequest  *AdminRequest  `json:"AdminRequest,omitempty"`
+	AdminResponse *AdminResponse `json:"AdminResponse,omitempty"`
 }
 
 // MembershipRequest is a change that a server asks of the leader of a self-managed ensemble.

@@ -39,18 +39,23 @@ func newAuthService(b *backend, origins *originPolicy) *authService {
 	return s
 }
 
-// authorize authenticates the caller, and checks the right that the command requires.
-func (s *authService) authorize(q *query) (status int, why string) {
+// authenticateCaller sets a query's caller, or returns why the caller's credentials are refused.
+func (s *authService) authenticateCaller(q *query) (status int, why string) {
 	if q.tree == nil { // the command has not fetched the tree's statistics, which contain the root ACL
 		q.tree, _ = s.tree.describe(false)
 	}
 	if q.tree == nil { // only a super user has permissions while the server is unavailable
 		q.tree = &responder.TreeStats{RootACL: []wire.ACL{{}}}
 	}
+	return s.identify(q)
+}
+
+// authorize authenticates the caller, and checks the right that the command requires.
+func (s *authService) authorize(q *query) (status int, why string) {
 	if q.right == access.RightReadAll {
 		q.out.Header().Set(challenge.NonceHeader, challenge.NewNonce())
 	}
-	if status, why = s.identify(q); why != "" {
+	if status, why = s.authenticateCaller(q); why != "" {
 		if status == http.StatusUnauthorized {
 			s.challenge(q.out)
 		}
@@ -117,11 +122,14 @@ func (s *authService) unauthenticated() (status int, why string) {
 }
 
 // connectionIdentity returns a request's identities apart from its Authorization header: address, certificate, local
-// socket and console login.
+// socket and console login. For a relayed request, they are all identities that the relaying member has established.
 func (s *authService) connectionIdentity(r *http.Request) access.Caller {
+	if c, is := relayedCaller(r); is {
+		return c
+	}
 	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: caller(r)}}}
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsServerOwner(r) {
-		return access.Caller{IDs: append(c.IDs, wire.ID{Scheme: "super", ID: ownerName}), Authenticated: true}
+		return access.Caller{IDs: append(c.IDs, ownerID), Authenticated: true}
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
 		ids, known := s.operators.Identities(r.Context(), *r.TLS, net.TCPAddrFromAddrPort(origin(r)))
@@ -133,8 +141,8 @@ func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 	return c
 }
 
-// ownerName is the user name that logs show for a local caller who runs as the server's OS user.
-const ownerName = "owner"
+// ownerID is the identity of a local caller who runs as the server's OS user or as root.
+var ownerID = wire.ID{Scheme: "super", ID: "owner"}
 
 // hasCredential reports whether a request carries a credential. A credential is checked even if the local socket would
 // trust the caller anyway, so that a wrong password is noticed.

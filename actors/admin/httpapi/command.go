@@ -67,7 +67,8 @@ func (c *command) key(r *http.Request) string {
 // isAnonymous reports whether a caller has no identity but an IP address.
 func isAnonymous(r *http.Request) bool {
 	_, local := r.Context().Value(http.LocalAddrContextKey).(*local.Peer)
-	return !local && r.TLS == nil && r.Header.Get("Authorization") == "" && r.Header.Get("Cookie") == ""
+	_, relayed := relayedCaller(r)
+	return !local && !relayed && r.TLS == nil && r.Header.Get("Authorization") == "" && r.Header.Get("Cookie") == ""
 }
 
 // query is the state of one HTTP request for an admin command.

@@ -69,6 +69,7 @@ type Server struct {
 	commands   *commandService
 	consoleAPI *consoleService
 	debug      *debugService
+	relay      *relayService
 
 	metrics http.Handler
 	console http.Handler         // the console's static files
@@ -86,6 +87,10 @@ func New(o Options) *Server {
 	s.consoleAPI = newConsoleService(b, s.origins, s.auth)
 	s.debug = &debugService{backend: b, auth: s.auth}
 	s.metrics = s.exporter()
+	s.relay = newRelayService(b, s.origins, s.auth, s.route)
+	if s.relay.network != nil {
+		s.relay.network.SetAdminHandler(s.relay)
+	}
 	return s
 }
 
@@ -163,6 +168,8 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	case s.servePublic(w, r):
 	case under(path, debugPath):
 		s.debug.serveDebug(w, r)
+	case under(path, membersPath):
+		s.relay.serveMember(w, r)
 	case under(path, keeperWords):
 		s.commands.serveKeeperWord(w, r)
 	case under(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):

@@ -73,6 +73,10 @@ func (s *commandService) sessions(q *query, o *object) {
 		}
 		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(key) })
 	}
+	if wanted := q.URL.Query().Get("session"); wanted != "" {
+		id, _ := parseSession(wanted) // an invalid id matches no session
+		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return u.Session != id.String() })
+	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
 	o.put("total", len(all))
 	o.put("sessions", all[:min(limit, len(all))])

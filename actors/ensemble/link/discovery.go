@@ -55,6 +55,11 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	}
 	var answer peermsg.NodeInfo
 	switch q := (DiscoveryCaller{info, a.RemoteAddr(), n.o.Security.authenticates()}); {
+	case info.AdminOffer != nil:
+		n.serveAdminOffer(ctx, a, c, *info.AdminOffer)
+		return credentials.ErrConnDispatched
+	case info.AdminClaim != nil:
+		answer.AdminRequest = n.relay.takeOffered(*info.AdminClaim)
 	case info.UsageRequest:
 		answer.Usage = n.usageFor(a.RemoteAddr())
 	case info.HealthCheck && health != nil:

@@ -74,6 +74,7 @@ type Network struct {
 	onNodeInfo     atomic.Pointer[func(context.Context, DiscoveryCaller) peermsg.NodeInfo]
 	onHealth       atomic.Pointer[func() peermsg.Health]
 	onUsage        atomic.Pointer[func() json.RawMessage]
+	relay          adminRelay
 	connLimiter    connLimiter
 	streams        atomic.Uint64   // counter for the process names of inbound streams
 	refusalFilters [2]sharedFilter // limit log lines about rejected connections: [0] unknown hosts, [1] members

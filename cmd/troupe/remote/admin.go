@@ -3,28 +3,49 @@ package remote
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
+	"troupe/cluster/health"
+	"troupe/wire"
 )
 
-// maxAnswer is the maximum size of an admin API response that is read into memory.
-const maxAnswer = 16 << 20
+const (
+	// maxAnswer is the maximum size of an admin API response that is read into memory.
+	maxAnswer = 16 << 20
+	// dialTimeout limits establishing a connection.
+	dialTimeout = 5 * time.Second
+	// A request is sent up to maxAttempts times while the server answers with a Retry-After of at most maxRetryAfter.
+	maxAttempts, maxRetryAfter = 3, time.Minute
+	// defaultCommandsPath is the default of admin.commandURL.
+	defaultCommandsPath = "/commands"
+)
 
-// AdminClient is a client of one server's admin API. The caller's context bounds each request.
+// AdminClient is the client of the admin API that all commands use. It follows no redirect, honours Retry-After, and
+// maps HTTP statuses to error codes. The caller's context bounds each request.
 type AdminClient struct {
 	id       *Identity
 	root     string // scheme and host
+	prefix   string // the route of another member, such as /members/2; "" for the server itself
 	commands string // URL path of the admin commands, such as /commands
 	verified bool   // the server is authenticated, by TLS or by its local socket
-	client   http.Client
+	client   *http.Client
+}
+
+func (id *Identity) newAdminClient(root, commands string, verified bool, transport http.RoundTripper) *AdminClient {
+	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // a redirect would carry the credentials elsewhere
+	return &AdminClient{id: id, root: root, commands: commands, verified: verified, client: &http.Client{Transport: transport, CheckRedirect: noRedirects}}
 }
 
 // LocalAdminClient connects to the server of a configuration through its local socket. The server's user and root need no credentials.
@@ -33,7 +54,7 @@ func (id *Identity) LocalAdminClient(ctx context.Context, cfg *config.Config) (*
 	if err != nil {
 		return nil, Errorf(NotRunning, "no server answers on the admin socket in the data directory %s: %w", cfg.DataDir, err)
 	}
-	return &AdminClient{id: id, root: "http://localhost", commands: cfg.Admin.CommandURL, verified: true, client: http.Client{Transport: transport}}, nil
+	return id.newAdminClient("http://localhost", cfg.Admin.CommandURL, true, transport), nil
 }
 
 // AdminClientAt returns a client of the admin server at host:port or at a URL. The URL's path is admin.commandURL, by default /commands.
@@ -49,65 +70,157 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
 		return nil, Errorf(Usage, "invalid admin server address: want HOST:PORT, http://HOST:PORT or https://HOST:PORT")
 	}
-	transport := &http.Transport{}
+	var settings *tls.Config
 	if id.TLS != nil {
-		transport.TLSClientConfig = id.TLS(u.Hostname())
+		settings = id.TLS(u.Hostname())
 	}
-	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &AdminClient{id: id, root: u.Scheme + "://" + u.Host, commands: cmp.Or(strings.TrimRight(u.Path, "/"), "/commands"),
-		verified: u.Scheme == "https", client: http.Client{Transport: transport, CheckRedirect: noRedirects}}, nil
+	return id.newAdminClient(u.Scheme+"://"+u.Host, cmp.Or(strings.TrimRight(u.Path, "/"), defaultCommandsPath), u.Scheme == "https", tcpTransport(settings)), nil
+}
+
+// AdminClientWithTLS returns a client of the admin server at host:port that uses the given TLS settings instead of the
+// identity's, or plain HTTP if they are nil. commandURL is the server's admin.commandURL.
+func (id *Identity) AdminClientWithTLS(hostPort, commandURL string, settings *tls.Config) *AdminClient {
+	if settings == nil {
+		return id.newAdminClient("http://"+hostPort, commandURL, false, tcpTransport(nil))
+	}
+	return id.newAdminClient("https://"+hostPort, commandURL, true, tcpTransport(settings))
+}
+
+func tcpTransport(settings *tls.Config) *http.Transport {
+	return &http.Transport{TLSClientConfig: settings, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
+}
+
+// Member returns a client of another member's admin API, which this client's server reaches over the quorum port. It
+// shares this client's connections. Snapshots and the WAL cannot be transferred that way.
+func (a *AdminClient) Member(id wire.ServerID) *AdminClient {
+	member := *a
+	member.prefix, member.commands = fmt.Sprint("/members/", id), defaultCommandsPath
+	return &member
 }
 
 // Close closes idle connections.
 func (a *AdminClient) Close() { a.client.CloseIdleConnections() }
 
-// GetUnauthenticated requests a path that needs no authentication, such as /health, and returns the body whatever the status is.
+// URL returns the URL of a path, for messages.
+func (a *AdminClient) URL(path string) string { return a.root + a.prefix + path }
+
+// CommandPath returns the path of a command, which may have a query.
+func (a *AdminClient) CommandPath(command string) string { return a.commands + "/" + command }
+
+// Do sends a request with the given Authorization header, which may be "", and returns the response whatever its
+// status is. The caller closes its body. Most callers use Command or Fetch.
+func (a *AdminClient) Do(ctx context.Context, method, path, authorization string) (*http.Response, error) {
+	return a.do(ctx, method, path, func() (string, error) { return authorization, nil })
+}
+
+// do calls authorization for each attempt, because a Kerberos ticket can be presented only once.
+func (a *AdminClient) do(ctx context.Context, method, path string, authorization func() (string, error)) (*http.Response, error) {
+	for attempt := 1; ; attempt++ {
+		q, err := http.NewRequestWithContext(ctx, method, a.URL(path), nil)
+		if err != nil {
+			return nil, err
+		}
+		header, err := authorization()
+		if err != nil {
+			return nil, err
+		}
+		if header != "" {
+			q.Header.Set("Authorization", header)
+		}
+		r, err := a.client.Do(q)
+		if err != nil {
+			return nil, Errorf(Unreachable, "the admin server does not answer: %w", err)
+		}
+		delay, retry := retryDelay(ctx, r)
+		if !retry || attempt == maxAttempts {
+			return r, nil
+		}
+		_ = r.Body.Close() // the server has not executed the request, so its response is discarded
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// retryDelay returns the delay after which the server wants a request repeated. If the context ends earlier, the
+// server's refusal says more than a timeout would, so there is no retry.
+func retryDelay(ctx context.Context, r *http.Response) (delay time.Duration, retry bool) {
+	seconds, err := strconv.ParseUint(r.Header.Get("Retry-After"), 10, 16)
+	delay = time.Duration(seconds) * time.Second
+	deadline, limited := ctx.Deadline()
+	refused := r.StatusCode == http.StatusTooManyRequests || r.StatusCode == http.StatusServiceUnavailable
+	return delay, err == nil && refused && delay <= maxRetryAfter && (!limited || delay < time.Until(deadline))
+}
+
+// GetUnauthenticated requests a path that needs no authentication, such as /health, and returns the body whatever the
+// server's status is. A relayed request that did not reach the member is an error.
 func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (status int, body []byte, err error) {
-	r, err := a.send(ctx, http.MethodGet, path, "")
+	r, err := a.Do(ctx, http.MethodGet, path, "")
 	if err != nil {
 		return 0, nil, err
 	}
 	defer r.Body.Close()
+	if a.relayFailed(r) {
+		return 0, nil, a.StatusError(r)
+	}
 	body, err = io.ReadAll(io.LimitReader(r.Body, maxAnswer))
 	return r.StatusCode, body, err
 }
 
+func (a *AdminClient) relayFailed(r *http.Response) bool {
+	return a.prefix != "" && (r.StatusCode == http.StatusBadGateway || r.StatusCode == http.StatusNotFound)
+}
+
+// Health returns the ensemble's health as the server sees it.
+func (a *AdminClient) Health(ctx context.Context) (r health.Report, err error) {
+	status, body, err := a.GetUnauthenticated(ctx, "/health")
+	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
+		err = fmt.Errorf("the admin server answered /health with HTTP status %d and no health report: it may be running an earlier release", status)
+	}
+	return r, err
+}
+
 // Fetch sends an authenticated request for a path, and returns the body. A status other than 200 is an error.
 func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, error) {
-	authorization, err := a.authorization()
-	if err != nil {
-		return nil, err
-	}
-	r, err := a.send(ctx, method, path, authorization)
+	r, err := a.do(ctx, method, path, a.authorization)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Body.Close()
+	if r.StatusCode != http.StatusOK {
+		return nil, a.StatusError(r)
+	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case len(body) > maxAnswer:
-		return nil, fmt.Errorf("the admin server's response to %s is larger than %d MiB", path, maxAnswer>>20)
-	case r.StatusCode == http.StatusOK:
-		return body, nil
+	if err == nil && len(body) > maxAnswer {
+		err = fmt.Errorf("the admin server's response to %s is larger than %d MiB", path, maxAnswer>>20)
 	}
-	why := cmp.Or(errorIn(body), r.Status)
-	switch r.StatusCode {
-	case http.StatusUnauthorized, http.StatusTooManyRequests:
-		return nil, Errorf(AuthFailed, "%s; check the credentials given with --auth", why)
-	case http.StatusForbidden:
-		return nil, Errorf(NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
-	case http.StatusConflict:
-		return nil, Errorf(PreconditionFailed, "%s", why)
-	case http.StatusServiceUnavailable:
-		return nil, Errorf(Unavailable, "%s", why)
-	}
-	return nil, fmt.Errorf("%s: %s", path, why)
+	return body, err
 }
 
-// CommandPath returns the path of a command, which may have a query.
-func (a *AdminClient) CommandPath(command string) string { return a.commands + "/" + command }
+// StatusError reads a response whose status is not 200, and returns the server's reason with the matching error code.
+func (a *AdminClient) StatusError(r *http.Response) error {
+	body, _ := io.ReadAll(io.LimitReader(r.Body, 1<<16)) // without a body, the status is the reason
+	why := cmp.Or(errorIn(body), r.Status)
+	switch {
+	case a.relayFailed(r) && errorIn(body) == "":
+		return Errorf(Unreachable, "the server cannot relay requests to other members, because it runs an earlier release")
+	case a.relayFailed(r):
+		return Errorf(Unreachable, "%s", why)
+	}
+	switch r.StatusCode {
+	case http.StatusUnauthorized, http.StatusTooManyRequests:
+		return Errorf(AuthFailed, "%s; check the credentials given with --auth", why)
+	case http.StatusForbidden:
+		return Errorf(NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
+	case http.StatusConflict:
+		return Errorf(PreconditionFailed, "%s", why)
+	case http.StatusServiceUnavailable:
+		return Errorf(Unavailable, "%s", why)
+	}
+	return fmt.Errorf("%s: %s", r.Request.URL.Path, why)
+}
 
 // Command runs a command, which may have a query, and decodes its JSON into answer.
 func (a *AdminClient) Command(ctx context.Context, method, command string, answer any) error {
@@ -136,21 +249,6 @@ func errorIn(body []byte) string {
 		return ""
 	}
 	return answer.Error
-}
-
-func (a *AdminClient) send(ctx context.Context, method, path, authorization string) (*http.Response, error) {
-	q, err := http.NewRequestWithContext(ctx, method, a.root+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	if authorization != "" {
-		q.Header.Set("Authorization", authorization)
-	}
-	r, err := a.client.Do(q)
-	if err != nil {
-		return nil, Errorf(Unreachable, "the admin server does not answer: %w", err)
-	}
-	return r, nil
 }
 
 // authorization returns the value of the Authorization header: the first credential of --auth, or a Kerberos ticket

@@ -125,3 +125,21 @@ func (s *Server) RunProtectedFromEviction(r *http.Request, run func()) { s.conns
 
 // RunEvictable runs a handler that only writes a ready response. Its connection may be evicted if the client reads slowly.
 func (s *Server) RunEvictable(r *http.Request, run func()) { s.conns.send(r, 0, run) }
+
+// RunEvictableWithBody is RunEvictable for a response of the given size, which counts towards the memory limit.
+func (s *Server) RunEvictableWithBody(r *http.Request, bytes int, run func()) {
+	s.conns.send(r, bytes, run)
+}
+
+// Record runs a handler for a request that has no HTTP connection, and returns its response. A panic is logged, and
+// answered with status 500.
+func (s *Server) Record(r *http.Request, h http.HandlerFunc) (status int, header http.Header, body []byte) {
+	a := &answer{header: http.Header{}}
+	defer func() {
+		if recover() != nil { // logPanics has logged it
+			status, header, body = http.StatusInternalServerError, http.Header{}, nil
+		}
+	}()
+	s.logPanics(h)(a, r)
+	return max(a.status, http.StatusOK), a.header, a.body
+}

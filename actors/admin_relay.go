@@ -1,0 +1,26 @@
+package actors
+
+import (
+	"context"
+	"errors"
+
+	"troupe/actors/ensemble/link"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// SetAdminHandler makes this server execute the admin requests that other members relay to it.
+func (s *Server) SetAdminHandler(h link.AdminHandler) {
+	if network := s.current().network; network != nil {
+		network.SetAdminHandler(h)
+	}
+}
+
+// RelayAdmin has another member execute an admin request.
+func (s *Server) RelayAdmin(ctx context.Context, to wire.ServerID, request peermsg.AdminRequest) (peermsg.AdminResponse, error) {
+	in := s.current()
+	if in.network == nil {
+		return peermsg.AdminResponse{}, errors.New("this server is standalone")
+	}
+	return in.network.RelayAdmin(ctx, in.config.MyID, to, request)
+}
