@@ -13,9 +13,25 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  gate:
+  steps:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+      # This runner has no cgroup v1 for the local cluster, so kubernetes.yml tests the chart on kind instead.
+      - id: list
+        run: echo "names=$(.ci/run list | grep -vx kubernetes | jq -Rsc 'split("\n")[:-1]')" >>"$GITHUB_OUTPUT"
+
+  gate:
+    name: ${{ matrix.step }}
+    needs: steps
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.steps.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
     # The gate installs Debian's packages, and its tests create namespaces and mount FUSE file systems.
     container:
       image: debian:12
@@ -24,7 +40,7 @@ jobs:
       - name: Install what the checkout and the gate need
         run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl git nodejs npm python3-pip python3-venv
+          apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev nodejs npm python3-pip python3-venv
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -35,4 +51,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
