@@ -27,6 +27,7 @@ type Gather struct {
 	Own          string   // this server's advertised host:port; "" to detect it
 	DNS          string   // host:port of the DNS server; "" for the system's
 	ReplaceAfter time.Duration
+	Rejoin       bool // this server joins again after it was removed
 
 	lastID wire.ServerID // highest server id that the stored membership has ever assigned
 	held   bool          // automatic membership changes are paused, according to the stored membership
@@ -54,6 +55,8 @@ func discoveryKeys(c *Config) []Key {
 		supported("ensemble.address", "", "the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers", endpoint(&c.Gather.Own, defaultQuorumPort)),
 		supported("ensemble.replaceAfter", "", "how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. The default is 600000; 0 disables automatic replacement",
 			millis(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
+		supported("ensemble.rejoin", "", "with true, a server that an operator has removed joins again as soon as it runs. The Helm chart's pods set it",
+			boolean(&c.Gather.Rejoin)),
 		supported("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver", endpoint(&c.Gather.DNS, 53)),
 	}
 }

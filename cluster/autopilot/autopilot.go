@@ -16,8 +16,8 @@ import (
 )
 
 // Autopilot decides, on the leader, which reconfigurations to propose. Each needs a majority of both the old and the
-// new voters, so none loses an acknowledged write. It removes only servers that ask to leave and servers whose disk has
-// been replaced. An unreachable voter is demoted to observer, and can be promoted again.
+// new voters, so none loses an acknowledged write. It removes only servers that ask to leave, servers whose disk has
+// been replaced, and unreachable servers that are forced to leave. An unreachable voter is demoted to observer, and can be promoted again.
 type Autopilot struct {
 	o        Options
 	now      time.Duration
@@ -107,6 +107,9 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 			return 0, fmt.Sprintf("server %d has this address, and is serving", other)
 		}
 	}
+	if forcesServingMember(q, v.Members) {
+		return 0, fmt.Sprintf("server %d is serving: run 'troupe ensemble leave' on that server instead", q.ID)
+	}
 	if len(a.requests) == 0 {
 		a.since = v.Now
 	}
@@ -124,6 +127,12 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 		return 0, a.why
 	}
 	return 0, ""
+}
+
+// forcesServingMember reports whether a forced leave names a member that is alive, and so must not be carried out.
+func forcesServingMember(q membership.Request, members []membership.Member) bool {
+	i := indexByID(members, q.ID)
+	return q.Forced && i >= 0 && members[i].Serving
 }
 
 // fulfilled reports whether a membership fulfils a request.
@@ -168,7 +177,9 @@ func indexByAddress(members []membership.Member, server string) int {
 func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	a.now = max(v.Now, 1)
 	a.updateHealth(v)
-	a.requests = slices.DeleteFunc(a.requests, func(r request) bool { return a.now-r.repeatedAt > membership.RequestTTL })
+	a.requests = slices.DeleteFunc(a.requests, func(r request) bool {
+		return a.now-r.repeatedAt > membership.RequestTTL || forcesServingMember(r.Request, v.Members)
+	})
 	version := roles(v.Members)
 	if a.pending != 0 && version == a.version && a.now-a.pending < RetryTimeout {
 		return nil

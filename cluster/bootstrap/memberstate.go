@@ -48,11 +48,12 @@ type MembershipObservation struct {
 	ConfigIsFinal bool
 	ServedFor     time.Duration // time spent serving under the current leader
 	Leaving       bool          // the current process, not only one before a restart, has asked to leave
+	AlwaysRejoin  bool          // ensemble.rejoin: the server rejoins, whoever has removed it
 }
 
 // Observe updates the state after a configuration has become active, or while the server is serving. It reports whether
 // the server must restart and rejoin, which is the case if it was removed on a leave request that it made before its
-// last restart. A server that an operator has removed does not rejoin.
+// last restart. A server that an operator has removed rejoins only with AlwaysRejoin.
 //
 // Invariant: Leaving stays set while any leader may still carry out a request to leave.
 func (p *MemberState) Observe(o MembershipObservation) (rejoin bool) {
@@ -60,8 +61,9 @@ func (p *MemberState) Observe(o MembershipObservation) (rejoin bool) {
 	case o.InMembership:
 		p.Config, p.Leaving = o.Config, o.Leaving || p.Leaving && o.ServedFor < LeaveRequestExpiry
 	case o.ConfigIsFinal: // this server was removed; Config keeps the last configuration that included it
-		p.HasLeft = p.HasLeft || p.Leaving
-		return p.Leaving && !o.Leaving
+		mayRejoin := p.Leaving || o.AlwaysRejoin
+		p.HasLeft = p.HasLeft || mayRejoin
+		return mayRejoin && !o.Leaving
 	}
 	return false
 }

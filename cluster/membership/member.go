@@ -61,6 +61,7 @@ type Request struct {
 	DiskID     string                    // disk id of a new server
 	ServerLine string                    // the requester's server.N line, without id and role
 	ID         wire.ServerID             // id of a server that leaves or rejoins
+	Forced     bool                      // a leave on behalf of a member that is down; void if that member is serving
 }
 
 // ReconfigIsComplete reports whether the servers that a reconfiguration removed are no longer needed. version is the zxid of

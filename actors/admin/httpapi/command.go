@@ -99,6 +99,7 @@ var commands = []command{
 	{"end_session", nil, treeStats, access.RightControl, (*commandService).endSession},
 	{"environment", []string{"env", "envi"}, nothing, access.RightReadMetrics, (*commandService).environment},
 	{"finalize", nil, treeStats, access.RightControl, (*commandService).finalize},
+	{"force_leave", nil, nothing, access.RightControl, (*commandService).forceLeave},
 	{"get_trace_mask", []string{"gtmk"}, nothing, access.RightReadMetrics, (*commandService).traceMask},
 	{"handover", nil, treeStats, access.RightControl, (*commandService).handover},
 	{"hash", nil, treeStats, access.RightReadMetrics, (*commandService).hash},

@@ -49,6 +49,7 @@ type Options struct {
 	StepDown          func()
 	ShedConnections   func(percent int) (connections int)
 	RequestMembership func(request peermsg.MembershipRequest, within time.Duration) (why string, err error)
+	ForceLeave        func(member wire.ServerID, within time.Duration) (why string, err error)
 	Audit             func(audit.AdminEvent) // nil without an audit log
 	RedactedConfig    string                 // the text of the zoo.cfg, without its secrets
 	Log               zerolog.Logger

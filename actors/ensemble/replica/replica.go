@@ -74,7 +74,10 @@ type (
 	Close struct{}
 	// MembershipRequest asks the leader's autopilot for a change; answered by MembershipReply. The sender repeats it
 	// until it is done.
-	MembershipRequest struct{ Request peermsg.MembershipRequest }
+	MembershipRequest struct {
+		Request    peermsg.MembershipRequest
+		DeadMember wire.ServerID // if not 0, RequestLeave removes this member instead; only the leader accepts that
+	}
 )
 
 // Messages that the replica sends to itself.

@@ -215,7 +215,8 @@ func (r *Replica) updateMemberState(c actor.Context, role *actor.PID) {
 	if r.servers == nil {
 		return
 	}
-	if r.servers.serves.Store(role); r.servers.stored.Leaving {
+	r.servers.serves.Store(role)
+	if r.servers.stored.Leaving || r.o.Config.Gather.Rejoin {
 		c.Send(c.Self(), &checkPendingLeave{role, time.Now()})
 	}
 	r.storeMemberState(0)
@@ -250,11 +251,34 @@ func (r *Replica) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 		return
 	}
 	r.busy.Go(func() {
+		if m.DeadMember != 0 {
+			why, err := e.forceLeave(m.DeadMember)
+			root.Send(to, &MembershipReply{why, err})
+			return
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*requestTimeout)
 		defer cancel()
 		why, err := e.RequestMembershipChange(ctx, m.Request)
 		root.Send(to, &MembershipReply{why, err})
 	})
+}
+
+// forceLeave asks this server's autopilot to remove a member that is down. It returns "" once that is done, and
+// otherwise why the request is pending.
+func (e *ensemble) forceLeave(id wire.ServerID) (string, error) {
+	if !e.r.o.Config.Gather.Enabled() {
+		return "", errors.New("this ensemble is not self-managed (zoo.cfg does not set ensemble.servers): use 'troupe ensemble remove'")
+	}
+	switch leaderAddress := e.leader(); {
+	case leaderAddress == "":
+		return "there is no leader", nil
+	case wire.ServerID(e.r.o.Metrics.Ensemble.Leader.Load()) != e.r.o.Config.MyID:
+		return "", fmt.Errorf("only the leader can force a member to leave: run the command on %s", leaderAddress)
+	}
+	if removed, why := e.submitRequest(membership.Request{Kind: peermsg.RequestLeave, ID: id, Forced: true}); removed == 0 {
+		return cmp.Or(why, "the removal is in progress"), nil
+	}
+	return "", nil
 }
 
 // requestResult converts the leader's reply to a membership request into the result of RequestMembershipChange. A
@@ -297,6 +321,7 @@ func (e *ensemble) storeMemberState(list serverlist.Membership, version wire.Zxi
 	request := e.pendingRequest.Load()
 	o := bootstrap.MembershipObservation{Config: list.String(), InMembership: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
 		ConfigIsFinal: serves && membership.ReconfigIsComplete(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()))}
+	o.AlwaysRejoin = cfg.Gather.Rejoin
 	rejoin, warning := false, health.Reason{}
 	if !o.InMembership {
 		warning = reason.NotAMember.New()

@@ -1,0 +1,30 @@
+package httpapi
+
+import (
+	"net/http"
+	"strconv"
+
+	"troupe/wire"
+)
+
+// forceLeave removes the unreachable member with the given id from a self-managed ensemble. The HTTP client repeats
+// the command until the response field "done" is true.
+func (s *commandService) forceLeave(q *query, o *object) {
+	id, err := strconv.ParseInt(q.URL.Query().Get("id"), 10, 64)
+	if err != nil || id <= 0 {
+		q.fail(o, http.StatusBadRequest, "the parameter id must be a server id")
+		return
+	}
+	why, err := s.o.ForceLeave(wire.ServerID(id), membershipTimeout)
+	if err != nil {
+		q.fail(o, http.StatusConflict, err.Error())
+		return
+	}
+	if why == "" {
+		s.audit(q.Request, q.caller, "forceLeave", false)
+		s.o.Log.Info().Str("code", "member_forced_to_leave").Int64("member", id).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).
+			Msg("an unreachable member was removed from the ensemble")
+	}
+	o.put("done", why == "")
+	o.put("why", why)
+}
