@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 )
 
@@ -224,12 +225,7 @@ func TestStart_ServerDiesWithParentProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = parent.Wait() // Wait only reports the kill
-	for deadline := time.Now().Add(waitTimeout); alive(pid); {
-		if time.Now().After(deadline) {
-			t.Fatalf("server %d outlived its parent", pid)
-		}
-		time.Sleep(pollInterval)
-	}
+	wait.Until(t, "the server has ended with its parent", func() bool { return !alive(pid) })
 }
 
 // alive reports whether a process runs. A zombie does not.

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
@@ -42,18 +41,16 @@ func logLines(t *testing.T, path string) (lines []logLine) {
 // waitLogged waits for a log line with the given message prefix, whose "text" field contains the given text.
 func waitLogged(t *testing.T, path, message, text string) {
 	t.Helper()
-	for deadline := time.Now().Add(testTimeout); ; time.Sleep(5 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		if _, err := os.Stat(path); err == nil {
 			for _, l := range logLines(t, path) {
 				if strings.HasPrefix(l.Message, message) && strings.Contains(l.Text, text) {
-					return
+					return nil
 				}
 			}
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s has no message %q with the text %q", path, message, text)
-		}
-	}
+		return fmt.Errorf("%s has no message %q with the text %q", path, message, text)
+	})
 }
 
 func signalTo(t *testing.T, pid int, sig syscall.Signal) {
@@ -124,14 +121,12 @@ func TestSignals_SIGHUPReopensLogAndSIGQUITDumpsGoroutines(t *testing.T) {
 		t.Fatal(err)
 	}
 	signalTo(t, pid, syscall.SIGHUP)
-	for deadline := time.Now().Add(testTimeout); ; time.Sleep(5 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		if _, err := os.Stat(log); err == nil {
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatal("the server did not create a new log file")
-		}
-	}
+		return errors.New("the server did not create a new log file")
+	})
 	signalTo(t, pid, syscall.SIGQUIT)
 	waitLogged(t, log, "SIGQUIT", "goroutine 1 [")
 	expect(t, 0, "Mode: standalone\n", "status", cfg)

@@ -107,16 +107,14 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 // backUp takes a backup, retrying while there is no leader. The test fails if the backup copies a new snapshot.
 func backUp(t *testing.T, s *servers.Server, to string) {
 	t.Helper()
-	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(100 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		status, out, errs := caughtUp(t, configOf(s), "--to", to)
 		if strings.Contains(out, "copied again") {
 			t.Errorf("got %q, want an incremental backup", out)
 		}
-		if status == 0 {
-			return
+		if status != 0 {
+			return fmt.Errorf("the backup failed: %s%s", out, errs)
 		}
-		if ctx.Err() != nil {
-			t.Fatalf("the backup keeps failing: %s%s", out, errs)
-		}
-	}
+		return nil
+	})
 }

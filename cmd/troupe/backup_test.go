@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/clienttest"
 	"troupe/actors/actortest/wait"
@@ -131,16 +130,13 @@ func reconnectWithZxid(t *testing.T, servers []string, seen wire.Zxid) *client.C
 	t.Helper()
 	o := optionsOf(servers...)
 	o.LastZxidSeen = seen
-	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(50 * time.Millisecond) {
-		c, err := client.Dial(ctx, o)
-		if err == nil {
-			t.Cleanup(c.Abandon)
-			return c
-		}
-		if ctx.Err() != nil {
-			t.Fatal(err)
-		}
-	}
+	var c *client.Conn
+	wait.NoError(t, func() (err error) {
+		c, err = client.Dial(t.Context(), o)
+		return err
+	})
+	t.Cleanup(c.Abandon)
+	return c
 }
 
 // A refused restore leaves the server's data unchanged.

@@ -109,14 +109,11 @@ func (e *localEnsemble) wait(pattern string) []string {
 // awaitExit waits until a process has exited.
 func awaitExit(t *testing.T, pid int) {
 	t.Helper()
-	for deadline := time.Now().Add(testTimeout); syscall.Kill(pid, 0) == nil; time.Sleep(5 * time.Millisecond) {
-		if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && strings.Contains(string(stat), ") Z ") {
-			return // the process has exited, and is a zombie that nothing reaps in this environment
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for process %d to exit", pid)
-		}
-	}
+	wait.Until(t, fmt.Sprintf("process %d has exited", pid), func() bool {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		isZombie := err == nil && strings.Contains(string(stat), ") Z ") // nothing may reap it in this environment
+		return isZombie || syscall.Kill(pid, 0) != nil
+	})
 }
 
 func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
@@ -70,17 +69,13 @@ func (p *pod) command(ctx context.Context, name string, args ...string) *exec.Cm
 // awaitOutput runs a command in the container until its output contains want.
 func (p *pod) awaitOutput(want, name string, args ...string) {
 	p.t.Helper()
-	ctx := wait.WithTimeout(p.t, testTimeout)
-	for {
-		out, err := p.command(ctx, name, args...).CombinedOutput()
-		if strings.Contains(string(out), want) {
-			return
+	wait.NoError(p.t, func() error {
+		out, err := p.command(wait.WithTimeout(p.t, testTimeout), name, args...).CombinedOutput()
+		if !strings.Contains(string(out), want) {
+			return fmt.Errorf("%s %q does not say %q but %q, %v", name, args, want, out, err)
 		}
-		if ctx.Err() != nil {
-			p.t.Fatalf("%s %q does not say %q but %q, %v", name, args, want, out, err)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 // The test starts a server as Bitnami's chart does, with its variables and with passwords from files. Only the chart's

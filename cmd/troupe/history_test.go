@@ -125,19 +125,19 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 	create(t, c, "/e", wire.ModeEphemeral)
 	abandon(t, c, 200*time.Millisecond)
 	data := filepath.Join(s.Dir, "data")
-	for ctx := wait.WithTimeout(t, testTimeout); ; {
+	wait.Within(t, testTimeout, "the log has the session's expiry", func() bool {
 		h, err := history.ReadDataDir(data, data, history.Query{Path: "/e"})
-		if err != nil || ctx.Err() != nil {
-			t.Fatalf("got %+v, %v, want the session's expiry", h, err)
+		if err != nil {
+			t.Fatal(err)
 		}
-		if len(h.Changes) == 2 {
-			if last := h.Changes[1]; last.Operation != "expireSession" || last.Session != c.SessionID().String() {
-				t.Errorf("last change = %+v, want expireSession by the client's session", last)
-			}
-			return
+		if len(h.Changes) != 2 {
+			return false
 		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		if last := h.Changes[1]; last.Operation != "expireSession" || last.Session != c.SessionID().String() {
+			t.Errorf("last change = %+v, want expireSession by the client's session", last)
+		}
+		return true
+	})
 }
 
 // Requests from before the last checkpoint cannot be replayed, so 'troupe log' shows their results only if the

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 )
 
@@ -56,7 +56,7 @@ func TestServer_AsPID1ReapsOrphansAndHandlesSIGTERM(t *testing.T) {
 func waitReaped(t *testing.T, pid int, log string) {
 	t.Helper()
 	children := fmt.Sprintf("/proc/%d/task/%[1]d/children", pid)
-	for deadline := time.Now().Add(testTimeout); ; time.Sleep(5 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		said, err := os.ReadFile(log)
 		if err != nil {
 			t.Fatal(err)
@@ -66,10 +66,8 @@ func waitReaped(t *testing.T, pid int, log string) {
 			t.Fatalf("%v; server log: %s", err, said)
 		}
 		if bytes.Contains(said, []byte("serving clients")) && strings.TrimSpace(string(left)) == "" {
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out with the children %q, want a serving server without children; log:\n%s", left, said)
-		}
-	}
+		return fmt.Errorf("timed out with the children %q, want a serving server without children; log:\n%s", left, said)
+	})
 }

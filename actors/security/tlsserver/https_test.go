@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
 )
@@ -34,7 +34,7 @@ func TestHTTPS_LogsReloadOfAdminCertificates(t *testing.T) {
 	}
 	defer ln.Close()
 	renew()
-	for end := time.Now().Add(20 * time.Second); log.Len() == 0 && time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	wait.Within(t, wait.Timeout, "a handshake reloads the certificates", func() bool {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
@@ -49,7 +49,8 @@ func TestHTTPS_LogsReloadOfAdminCertificates(t *testing.T) {
 		}
 		_ = conn.Close() // the server may have closed the connection already
 		<-done
-	}
+		return log.Len() > 0
+	})
 	if said := log.String(); !strings.Contains(said, "the admin server's certificates were reloaded") {
 		t.Errorf("log = %q, want a line about reloading the admin server's certificates", said)
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"troupe/actors/actortest/wait"
 )
 
 func open(t *testing.T, path string) *File {
@@ -94,7 +96,7 @@ func TestFile_RotatesAtMaxSize(t *testing.T) {
 		t.Errorf("got %v, %v, want at most 1000 bytes and mode 0640", info, err)
 	}
 	var names []string
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			t.Fatal(err)
@@ -104,12 +106,10 @@ func TestFile_RotatesAtMaxSize(t *testing.T) {
 			names = append(names, e.Name())
 		}
 		if strings.Count(strings.Join(names, " "), ".gz") == MaxBackups && len(names) == MaxBackups+1 {
-			break
+			return nil
 		}
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for the rotated files; got %q", names)
-		}
-	}
+		return fmt.Errorf("timed out waiting for the rotated files; got %q", names)
+	})
 	last := lines(t, unzipped(t, filepath.Join(dir, names[MaxBackups-1])))
 	if next := lines(t, read(t, path)); last[len(last)-1]+1 != next[0] || next[len(next)-1] != 999 {
 		t.Errorf("lines were lost in the rotation: %v, then %v", last, next)

@@ -2,6 +2,7 @@ package logins_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -81,16 +83,14 @@ func startWith(t *testing.T, kind servers.Kind, lines []string, properties ...st
 // awaitLog waits until a text appears in a server's log the given number of times, and calls a function meanwhile.
 func awaitLog(t *testing.T, s *servers.Server, what string, times int, meanwhile func()) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		log, err := os.ReadFile(s.LogPath)
 		if err == nil && strings.Count(string(log), what) >= times {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("the log does not say %q %d times (%v)", what, times, err)
+			return nil
 		}
 		meanwhile()
-	}
+		return fmt.Errorf("the log does not say %q %d times (%v)", what, times, err)
+	})
 }
 
 // provider enables the sasl scheme and DIGEST-MD5 on an Apache server.

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -80,19 +80,17 @@ func (k *testKDC) serve(t *testing.T, addr string) {
 			t.Error(err)
 		}
 	})
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	wait.Succeeds(t, "the KDC listens", func() error {
 		conn, err := net.Dial("tcp", addr)
 		if err == nil {
-			err = conn.Close()
+			return conn.Close()
 		}
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) || !kdc.Running() {
+		if !kdc.Running() {
 			log, readErr := os.ReadFile(filepath.Join(filepath.Dir(k.conf), "kdc.log"))
-			t.Fatalf("the KDC does not listen: %v\n%s", errors.Join(err, readErr), log)
+			t.Fatalf("the KDC has exited: %v\n%s", errors.Join(err, readErr), log)
 		}
-	}
+		return err
+	})
 }
 
 func (k *testKDC) keys() string { return filepath.Join(k.dir, "keytab") }

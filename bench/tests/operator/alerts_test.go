@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
 	"troupe/wire"
@@ -58,11 +58,8 @@ func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 		t.Errorf("with two of three servers, ZooKeeperNoMajority is %s; want it inactive", state)
 	}
 	served.Stop()
-	for deadline := time.Now().Add(time.Minute); alerts(t, address)["ZooKeeperNoMajority"] != "pending"; time.Sleep(200 * time.Millisecond) { // wait only for the state "pending": this alert takes another minute to fire
-		if time.Now().After(deadline) {
-			t.Fatalf("with one of three servers, the alerts are %q; want ZooKeeperNoMajority pending", alerts(t, address))
-		}
-	}
+	// The alert takes another minute to fire.
+	wait.Within(t, wait.Timeout, "ZooKeeperNoMajority is pending", func() bool { return alerts(t, address)["ZooKeeperNoMajority"] == "pending" })
 }
 
 // prometheus starts a Prometheus that scrapes all servers every half second, and returns its address.
@@ -149,18 +146,16 @@ func alerts(t *testing.T, address string) map[string]string {
 			}
 		}
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		out, err := exec.Command("curl", "-sf", "http://"+address+"/api/v1/alerts").Output()
 		if err == nil {
 			err = json.Unmarshal(out, &answer)
 		}
 		if err == nil && len(answer.Data.Alerts) > 0 { // the latency alerts always fire, since any latency exceeds their threshold
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("prometheus: %v: %s", err, out)
-		}
-	}
+		return fmt.Errorf("prometheus: %v: %s", err, out)
+	})
 	states := map[string]string{}
 	for _, a := range answer.Data.Alerts {
 		states[a.Labels["alertname"]] = a.State
@@ -171,13 +166,12 @@ func alerts(t *testing.T, address string) map[string]string {
 // await waits until all alerts fire, except the given ones.
 func await(t *testing.T, address string, want []string, but ...string) {
 	t.Helper()
-	var missing []string
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		now := firing(t, address)
-		missing = slices.DeleteFunc(slices.Clone(want), func(name string) bool { return slices.Contains(now, name) || slices.Contains(but, name) })
-		if len(missing) == 0 {
-			return
+		missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool { return slices.Contains(now, name) || slices.Contains(but, name) })
+		if len(missing) > 0 {
+			return fmt.Errorf("these alerts do not fire: %q", missing)
 		}
-	}
-	t.Fatalf("these alerts do not fire: %q", missing)
+		return nil
+	})
 }

@@ -167,15 +167,13 @@ func (b *browser) run(script string) string {
 // await waits until a condition holds in the page. It ignores errors, since evaluation can fail during navigation.
 func (b *browser) await(condition string) {
 	b.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	wait.NoError(b.t, func() error {
 		holds, err := b.evaluate("Boolean(" + condition + ")")
 		if holds == "true" {
-			return
+			return nil
 		}
-		if time.Now().After(end) {
-			b.t.Fatalf("%s does not hold (%v): %s", condition, err, b.run("document.title + document.body.innerText"))
-		}
-	}
+		return fmt.Errorf("%s does not hold (%v): %s", condition, err, b.run("document.title + document.body.innerText"))
+	})
 }
 
 // picture saves a screenshot if TROUPE_PICTURES names a directory.

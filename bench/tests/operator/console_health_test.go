@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
@@ -111,7 +111,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 				Missing *int64 `json:"missing_records"`
 			}
 		}
-		for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		wait.NoError(t, func() error {
 			_, text, _ := fetch(t, "GET", s.commands+"/commands/servers", "", "")
 			if err := json.Unmarshal([]byte(text), &got); err != nil {
 				t.Fatalf("response is not JSON: %v: %s", err, text)
@@ -125,12 +125,10 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 				}
 			}
 			if current {
-				break
+				return nil
 			}
-			if time.Now().After(end) {
-				t.Fatalf("server %d does not report the other servers' lag: %s", s.facts.Config.MyID, text)
-			}
-		}
+			return fmt.Errorf("server %d does not report the other servers' lag: %s", s.facts.Config.MyID, text)
+		})
 	}
 }
 

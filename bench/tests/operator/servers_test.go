@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -97,15 +98,16 @@ func awaitMode(t *testing.T, all []*server, mode string) *server {
 func awaitPage(t *testing.T, url string, status int, pattern string) string {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
-	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	var body string
+	wait.NoError(t, func() error {
 		got, text, _ := fetch(t, "GET", url, "", "")
-		if got == status && want.MatchString(text) {
-			return text
+		if got != status || !want.MatchString(text) {
+			return fmt.Errorf("%s: %d %s, want %d and %q", url, got, text, status, pattern)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("%s: %d %s, want %d and %q", url, got, text, status, pattern)
-		}
-	}
+		body = text
+		return nil
+	})
+	return body
 }
 
 // allowResetCommands whitelists the four-letter words that reset statistics.

@@ -172,11 +172,7 @@ func (c *conn) exists(path string) bool {
 func (c *conn) awaitClosed(path string) {
 	c.t.Helper()
 	c.catchUp()
-	for end := time.Now().Add(15 * time.Second); c.exists(path); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatalf("the ephemeral %s still exists after its session was closed", path)
-		}
-	}
+	wait.Until(c.t, "the ephemeral "+path+" is gone with its closed session", func() bool { return !c.exists(path) })
 }
 
 // sequenceName is the name that a sequential node gets.

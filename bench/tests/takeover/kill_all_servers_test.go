@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -42,11 +43,7 @@ func killAll(t *testing.T, size int, after time.Duration) {
 		_, err := h.takeOver(0, "--reconfigure")
 		asked <- err
 	}()
-	for end := time.Now().Add(waitTimeout); !rejoined.MatchString(h.sites[0].log()); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("the takeover does not begin: %v", <-asked)
-		}
-	}
+	wait.Until(t, "the takeover begins", func() bool { return rejoined.MatchString(h.sites[0].log()) })
 	time.Sleep(after)
 	for _, s := range h.sites {
 		if err := s.Signal(syscall.SIGKILL); err != nil {

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
@@ -143,8 +142,10 @@ func (o *oldEnsemble) mode(i int) string {
 // leader waits until the old ensemble has a leader, and returns its index.
 func (o *oldEnsemble) leader() int {
 	o.Helper()
-	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		serving, leader := 0, -1
+	leader := -1
+	wait.Within(o, waitTimeout, "the old ensemble has a leader", func() bool {
+		serving := 0
+		leader = -1
 		for i := range o.running {
 			switch o.mode(i) {
 			case "leader":
@@ -154,12 +155,9 @@ func (o *oldEnsemble) leader() int {
 				serving++
 			}
 		}
-		if serving == len(o.running) && leader >= 0 {
-			return leader
-		}
-	}
-	o.Fatal("the old ensemble has no leader")
-	return -1
+		return serving == len(o.running) && leader >= 0
+	})
+	return leader
 }
 
 // newServers are the Troupe servers that follow an old ensemble.

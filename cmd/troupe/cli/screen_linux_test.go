@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/clipperhouse/displaywidth"
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
 
@@ -84,17 +84,16 @@ func (s *screen) String() string {
 // shows waits until the emulated screen shows the wanted text.
 func (p *pty) shows(width int, want string) {
 	p.t.Helper()
-	var got string
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	wait.NoError(p.t, func() error {
 		s := screen{width: width}
 		p.mu.Lock()
 		s.write(p.seen)
 		p.mu.Unlock()
-		if got = s.String(); got == want {
-			return
+		if got := s.String(); got != want {
+			return fmt.Errorf("the screen shows\n%s, want\n%s", got, want)
 		}
-	}
-	p.t.Fatalf("the screen shows\n%s, want\n%s", got, want)
+		return nil
+	})
 }
 
 // The test edits a line that wraps over two rows, and has wide characters and characters of several code points.

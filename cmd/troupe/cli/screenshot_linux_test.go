@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/zktest"
 )
 
@@ -58,17 +59,18 @@ func drawing(width int, lines []string) string {
 // drawn waits until the last line on the screen ends with a text, and returns what the screen shows.
 func (p *pty) drawn(width int, last string) string {
 	p.t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	var shown string
+	wait.NoError(p.t, func() error {
 		s := screen{width: width}
 		p.mu.Lock()
 		s.write(p.seen)
 		p.mu.Unlock()
 		text := strings.TrimSuffix(s.String(), "\n") // the text has "|" at the cursor position
-		if shown, ended := strings.CutSuffix(text, last+"|"); ended {
-			return shown
+		if !strings.HasSuffix(text, last+"|") {
+			return fmt.Errorf("the screen does not end in %q:\n%s", last, text)
 		}
-		if time.Now().After(deadline) {
-			p.t.Fatalf("timed out waiting for %q at the end of the screen:\n%s", last, text)
-		}
-	}
+		shown = strings.TrimSuffix(text, last+"|")
+		return nil
+	})
+	return shown
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
 
@@ -80,20 +81,16 @@ func (p *pty) typed(keys string) {
 // expect waits until text was printed. The next call looks only at output after it.
 func (p *pty) expect(text string) {
 	p.t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; {
+	wait.NoError(p.t, func() error {
 		p.mu.Lock()
-		if _, after, found := strings.Cut(p.seen, text); found {
-			p.seen = after
-			p.mu.Unlock()
-			return
+		defer p.mu.Unlock()
+		_, after, found := strings.Cut(p.seen, text)
+		if !found {
+			return fmt.Errorf("the screen has %q, want %q", p.seen, text)
 		}
-		seen := p.seen
-		p.mu.Unlock()
-		if time.Now().After(deadline) {
-			p.t.Fatalf("never saw %q; the screen has %q", text, seen)
-		}
-		time.Sleep(time.Millisecond)
-	}
+		p.seen = after
+		return nil
+	})
 }
 
 // modes returns the settings of the terminal.

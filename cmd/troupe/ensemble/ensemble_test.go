@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
 )
@@ -152,15 +153,13 @@ func (r *running) said() (out, errs string) {
 // wait waits until the output matches a pattern.
 func (r *running) wait(t *testing.T, pattern string) {
 	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(5 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		out, errs := r.said()
 		if regexp.MustCompile(pattern).MatchString(out + errs) {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s is not said:\n%s\n%s", pattern, out, errs)
-		}
-	}
+		return fmt.Errorf("%s is not said:\n%s\n%s", pattern, out, errs)
+	})
 }
 
 func (r *running) stop(t *testing.T) {
