@@ -63,8 +63,9 @@ func (n *node) serverLine() string { return n.address() + ":3888;0.0.0.0:2181" }
 // instead.
 func (n *node) loadMemberState() {
 	w, p := n.w, &n.disk.memberState
-	if n.bootstrapper, n.memberRuntime = nil, (memberRuntime{}); n.standalone || !n.managed && w.operatorState != nil && !n.isClone {
-		n.id = wire.ServerID(n.host)
+	n.bootstrapper, n.memberRuntime = nil, memberRuntime{}
+	if n.standalone || !n.managed && w.operatorState != nil && !n.isClone && !n.isBystander {
+		n.id = wire.ServerID(n.slot)
 	}
 	if !n.managed || n.standalone {
 		return
@@ -86,7 +87,7 @@ func (n *node) loadMemberState() {
 	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.StartupProbeWait(probeInterval)
 }
 
-func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.slot) }
+func (n *node) process() uint64 { return uint64(n.inc+1)<<8 | uint64(n.slot) }
 
 // discoveryRound resolves ensemble.servers, and probes all addresses.
 func (n *node) discoveryRound() {

@@ -32,6 +32,9 @@ const (
 	NoPanicOrDecodeError      Invariant = "soundness"
 
 	NoSplitBrain                Invariant = "one writable group"
+	SplitBrainReported          Invariant = "split brain reported"
+	BystanderServes             Invariant = "bystander"
+	LiveMemberKeepsItsID        Invariant = "live member"
 	NoSecondBootstrap           Invariant = "bootstrap"
 	FollowerMatchesLeader       Invariant = "same tree"
 	LastCopyNeverDeleted        Invariant = "last copy"
@@ -66,12 +69,15 @@ var Invariants = []struct {
 	{Liveness, "after the last fault, all servers serve and converge to equal trees"},
 	{NoPanicOrDecodeError, "nothing panics, and everything that a server encodes can be decoded"},
 
-	{NoSplitBrain, "ten seconds after the network has healed, at most one of two groups that can discover each other accepts writes"},
+	{NoSplitBrain, "without a partition, one leader accepts writes; a stale sole voter stops within ten seconds of reaching its ensemble"},
+	{SplitBrainReported, "ten seconds after the network has healed, both of two groups that accept writes and can find each other report it"},
+	{BystanderServes, "a healthy second ensemble never stops serving, and no group of several voters that is in use is fenced"},
+	{LiveMemberKeepsItsID, "a copy that is started while its original serves never displaces the original"},
 	{NoSecondBootstrap, "no server bootstraps an ensemble if its discovery finds a member of another ensemble, or if such a member has probed it"},
 	{FollowerMatchesLeader, "a follower serves no data that its leader lacks, whatever its disk held before"},
 	{LastCopyNeverDeleted, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
 	{IntactMajorityServes, "a majority that no operator mistake has affected serves its data again without manual repair"},
-	{RepairAdviceRestoresService, "following the remedies that unavailable servers recommend restores service, with the data of the unaffected majority"},
+	{RepairAdviceRestoresService, "a remedy, carried out on one server or on all that show it, restores service with the data of the unaffected majority"},
 }
 
 // Failure is the error of a run that violates an invariant.

@@ -16,6 +16,7 @@
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
 //	operator.go, operator_mistakes.go  an operator's mistakes
+//	bystander.go, clones.go            a healthy second ensemble; copies of disks, and retired machines
 //	operator_remedies.go               the remedies that unavailable servers recommend
 //	interrupted_import.go              a failure while an ensemble starts from a backup or from ZooKeeper's files
 //	mutate*.go                         planted bugs, which show that the checks find bugs

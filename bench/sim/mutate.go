@@ -88,7 +88,11 @@ const (
 	DialOnlyConfiguredAddress
 	RestoreDropsID
 	RestoreKeepsNoHistory
-	DiscardSplitBrainWinner
+	RemedyDiscardsData
+	GuessSplitBrainWinner
+	HideSplitBrain
+	AdmitDuplicatesPerLink
+	CopyWaitsForItsTurn
 	ApplyBeforeNeededFsync
 	CheckpointAheadOfWAL
 	VoteBeforeWALFlush
@@ -135,7 +139,7 @@ var bugs = [NumPlantedBugs]string{
 	ForgetLeaveRequest:            "a server that is killed while it leaves forgets its request, although the leader may still remove it",
 
 	// Bugs that an operator's mistake exposes.
-	NeverFence:                       "a server that has bootstrapped a second ensemble is never fenced once a client has written to it",
+	NeverFence:                       "a sole voter that runs from an old volume snapshot is never fenced once a client has written to it",
 	FenceBothSides:                   "both sides of a split brain stop",
 	LeadFromStaleSnapshot:            "a sole voter leads from an old volume snapshot, although it can reach the ensemble that has grown since",
 	BootstrapDespiteProbes:           "a server bootstraps if its discovery finds no member, although members have probed it",
@@ -145,7 +149,11 @@ var bugs = [NumPlantedBugs]string{
 	DialOnlyConfiguredAddress:        "members are dialed only at their listed addresses",
 	RestoreDropsID:                   "after a restore, every self-managed server assumes id 1",
 	RestoreKeepsNoHistory:            "a restored tree is mistaken for the live tree at the same zxid",
-	DiscardSplitBrainWinner:          "the remedy for a split brain discards the data of the established ensemble",
+	RemedyDiscardsData:               "the message about a split brain tells every server that shows it to discard its data",
+	GuessSplitBrainWinner:            "the side of a split brain that the other side lists, or else the smaller one, is fenced",
+	HideSplitBrain:                   "both sides of a split brain go on serving, and report nothing",
+	AdmitDuplicatesPerLink:           "each link decides for itself which of two processes with one id is the member",
+	CopyWaitsForItsTurn:              "a copy of a running member keeps trying, and takes the member's place when that restarts",
 
 	// Bugs in session handling.
 	ExpireSessionsAfterPause:  "a leader that was paused counts the pause against session timeouts",

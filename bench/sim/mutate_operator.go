@@ -11,21 +11,6 @@ import (
 // The mutations in this file are bugs that only an operator's mistake exposes. Most of them reproduce the behavior of
 // commit a337e7b8.
 
-// compareLineage wraps the comparison that decides which side of a split brain is fenced, and alters its verdict for
-// the planted fencing bugs.
-func (m PlantedBug) compareLineage(self, peer peermsg.SplitBrainInfo) lifecycle.LineageVerdict {
-	switch v := lifecycle.CompareLineage(self, peer); {
-	case m == NeverFence && v == lifecycle.SplitBrainLost:
-		return lifecycle.SplitBrainWon
-	case m == FenceBothSides && v == lifecycle.SplitBrainWon:
-		return lifecycle.SplitBrainLost
-	case m == LeadFromStaleSnapshot && self.ClusterID == peer.ClusterID:
-		return lifecycle.Compatible
-	default:
-		return v
-	}
-}
-
 // alterBootstrapDiscovery alters the result of a round of peer discovery, for the planted bugs that make a server bootstrap when it
 // must not.
 func (m PlantedBug) alterBootstrapDiscovery(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
@@ -46,13 +31,4 @@ func (m PlantedBug) alterLocalState(f lifecycle.LocalState) lifecycle.LocalState
 		f.StandaloneLog.FirstRecordHash, f.StandaloneLog.LastRecordHash = 1, 1
 	}
 	return f
-}
-
-// serverToDiscard returns the server whose data the operator is told to discard after a split brain. Unless a bug is planted,
-// that is the fenced server.
-func (m PlantedBug) serverToDiscard(fenced *node) *node {
-	if m == DiscardSplitBrainWinner {
-		return fenced.w.nodeAt(fenced.winner)
-	}
-	return fenced
 }

@@ -45,9 +45,13 @@ var detectedBy = map[PlantedBug]Options{
 	VoteBeforeWALFlush:            {Seed: 1, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 107, Scenario: SelfManagedScaling},
 
-	NeverFence:                       mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	NeverFence:                       mistake(GrownFromOneServer, OperatorError{RestoreOldestVolumeSnapshot, 0, true}),
 	FenceBothSides:                   mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
-	DiscardSplitBrainWinner:          mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	RemedyDiscardsData:               mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
+	GuessSplitBrainWinner:            mistake(Static, OperatorError{ListOtherEnsemble, 2, false}),
+	HideSplitBrain:                   mistake(Static, OperatorError{ReplaceFailedMachines, 0, false}),
+	AdmitDuplicatesPerLink:           mistake(SelfManaged, OperatorError{CloneServer, 2, false}, OperatorError{RollingRestart, 2, false}),
+	CopyWaitsForItsTurn:              mistake(SelfManaged, OperatorError{CloneServer, 2, false}, OperatorError{RollingRestart, 2, false}),
 	BootstrapDespiteProbes:           mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, false}),
 	LeadFromStaleSnapshot:            mistake(GrownFromOneServer, OperatorError{RestoreOldestVolumeSnapshot, 0, false}),
 	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, OperatorError{RunStandalone, 2, true}),
@@ -144,12 +148,15 @@ var violatedBy = map[Invariant]PlantedBug{
 	MembershipSafety:            WipedServerKeepsID,
 	Liveness:                    IgnoreVotesAfterBadMessage,
 	NoPanicOrDecodeError:        KeepTruncatedTail,
-	NoSplitBrain:                NeverFence,
+	NoSplitBrain:                AdmitDuplicatesPerLink,
+	SplitBrainReported:          HideSplitBrain,
+	BystanderServes:             GuessSplitBrainWinner,
+	LiveMemberKeepsItsID:        CopyWaitsForItsTurn,
 	NoSecondBootstrap:           StandaloneBootstrapsWithoutPeers,
 	FollowerMatchesLeader:       AssumeEqualZxidsMeanEqualTrees,
 	LastCopyNeverDeleted:        DiscardDivergedData,
 	IntactMajorityServes:        FenceBothSides,
-	RepairAdviceRestoresService: DiscardSplitBrainWinner,
+	RepairAdviceRestoresService: RemedyDiscardsData,
 }
 
 // TestChecks_EachDetectsAPlantedBug checks that every invariant detects at least one planted bug.

@@ -22,6 +22,7 @@ type pair struct {
 type stream struct {
 	p         *pair
 	ids       [2]wire.ServerID // the servers' ids when it was opened
+	processes [2]uint64
 	broken    bool
 	lostAfter [2]time.Duration         // once it is broken, nothing arrives at each server after this time
 	stuck     [2][]peermsg.PeerMessage // messages held back while a side is blocked
@@ -124,7 +125,7 @@ func (p *pair) connect() {
 		w.after(time.Second, p.reconnect)
 		return
 	}
-	s := &stream{p: p, ids: [2]wire.ServerID{p.n[0].id, p.n[1].id}}
+	s := &stream{p: p, ids: [2]wire.ServerID{p.n[0].id, p.n[1].id}, processes: [2]uint64{p.n[0].process(), p.n[1].process()}}
 	p.stream = s
 	for side, n := range p.n {
 		at := max(p.free[side], w.now+w.randUpTo(w.params.lag))

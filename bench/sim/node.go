@@ -94,10 +94,12 @@ type node struct {
 	treeConfig treeConfig
 
 	machineConfig
-	forked    bool                    // the leader has reported that this server's log has diverged
-	refusedBy *node                   // the last server whose handshake with this one was rejected
-	winner    string                  // the address of the server that has fenced this one
-	conflict  *peermsg.SplitBrainInfo // the peer on the other side of the split brain that this server reports
+	forked                bool                    // the leader has reported that this server's log has diverged
+	refusedBy             *node                   // the last server whose handshake with this one was rejected
+	winner                string                  // the address of the server that has fenced this one
+	duplicate             bool                    // this process is fenced, because another one has its id
+	startedBesideOriginal bool                    // this process runs from a copy of a disk whose server went on serving
+	conflict              *peermsg.SplitBrainInfo // the peer on the other side of the split brain that this server reports
 
 	bootstrapState
 	memberRuntime
@@ -109,14 +111,16 @@ type node struct {
 
 // machineConfig is the operator's configuration of a server, apart from its server.N lines.
 type machineConfig struct {
-	host       int           // index of the machine's address: see addressOf
-	managed    bool          // the server is self-managed: it has ensemble.servers instead of server.N lines
-	standalone bool          // the server has neither ensemble.servers nor server.N lines
-	idle       bool          // while the server is standalone, only health checks connect to it
-	discarded  bool          // the operator has stopped the server permanently, as its status advised
-	isClone    bool          // the server was started from a volume snapshot of another machine
-	staleUntil time.Duration // until this time, DNS returns only this server's own address
-	seeds      []string      // the server's ensemble.servers; nil stands for the DNS name that resolves to all servers
+	host        int                      // index of the machine's address: see addressOf
+	managed     bool                     // the server is self-managed: it has ensemble.servers instead of server.N lines
+	standalone  bool                     // the server has neither ensemble.servers nor server.N lines
+	idle        bool                     // while the server is standalone, only health checks connect to it
+	discarded   bool                     // the operator has stopped the server permanently, as its status advised
+	isClone     bool                     // the server was started from a volume snapshot of another machine
+	isBystander bool                     // the server belongs to the second ensemble
+	staleUntil  time.Duration            // until this time, DNS returns only this server's own address
+	listedAt    map[wire.ServerID]string // the addresses in the server.N lines, where they are not the default
+	seeds       []string                 // the server's ensemble.servers; nil stands for the DNS name that resolves to all servers
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
@@ -258,6 +262,7 @@ func (n *node) endIncarnation() {
 	n.tracef("dies")
 	n.disk.crash()
 	n.alive, n.started, n.forked, n.winner, n.conflict, n.refusedBy = false, false, false, "", nil, nil
+	n.duplicate, n.startedBesideOriginal = false, false
 	n.inc++
 	n.roleID++
 	n.held = nil
@@ -305,8 +310,9 @@ func (n *node) rebuild() {
 func (n *node) up(peer wire.ServerID, s *stream) {
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
-	n.learnPeerData(s.p.n[1-s.p.side(n)], peer)
-	n.machine.PeerConnected(peer)
+	other := s.p.n[1-s.p.side(n)]
+	n.learnPeerData(other, peer)
+	n.drive(n.machine.PeerConnected(peer, s.processes[s.p.side(other)], other.serving && other.leader != nil))
 	n.elect(election.PeerConnected{Peer: peer})
 }
 

@@ -87,9 +87,17 @@ func (n *node) ReportUnresolvedDigestMismatch(string) { n.w.result.DigestMismatc
 // ReportFenced implements lifecycle.Host.
 func (n *node) ReportFenced(f lifecycle.ReportFenced) {
 	n.w.result.FencedServers++
-	n.winner = f.Winner.Address
-	n.splitBrain("is fenced by", *f.Winner)
+	n.winner, n.duplicate = f.Peer.Address, f.Duplicate
+	n.splitBrain("is fenced by", *f.Peer)
+	if f.Duplicate {
+		n.w.checkDuplicate(n, n.w.nodeAt(f.Peer.Address))
+	} else if f.Self.Voters > 1 && f.Self.Znodes > 0 {
+		n.w.fail(BystanderServes, "%s is fenced, although its group has several voters and is in use: %s", n.address(), n.w.describeAll())
+	}
 }
+
+// DropLinks implements lifecycle.Host.
+func (n *node) DropLinks() { n.severAll() }
 
 // ReportSplitBrain implements lifecycle.Host.
 func (n *node) ReportSplitBrain(f lifecycle.ReportSplitBrain) {

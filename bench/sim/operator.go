@@ -45,13 +45,20 @@ const spares = 2
 // operatorState is the state of the scenario in which a simulated operator makes mistakes.
 type operatorState struct {
 	plan      OperatorPlan
-	snapshots map[*node][]disk // volume snapshots, oldest first
-	damaged   map[*node]bool   // servers that a mistake has taken out of the ensemble, or rolled back
-	separated bool             // some server could not find the ensemble, so that a split brain was possible
-	backup    *state           // a backup taken before the operator's first mistake
-	restoring []*node          // self-managed servers that have not served since a restore on empty disks
-	hostsUsed int              // number of new addresses handed out
+	snapshots map[*node][]disk         // volume snapshots, oldest first
+	damaged   map[*node]bool           // servers that a mistake has taken out of the ensemble, or rolled back
+	separated bool                     // some server could not find the ensemble, so that a split brain was possible
+	backup    *state                   // a backup taken before the operator's first mistake
+	restoring []*node                  // self-managed servers that have not served since a restore on empty disks
+	hostsUsed int                      // number of new addresses handed out
+	listedAt  map[wire.ServerID]string // the correct server.N lines, where they are not the default
 	ackedWrites
+	bystander
+}
+
+// includes reports whether the operator makes a mistake of one of the given kinds.
+func (p OperatorPlan) includes(kinds ...OperatorErrorKind) bool {
+	return slices.ContainsFunc(p.OperatorErrors, func(m OperatorError) bool { return slices.Contains(kinds, m.Kind) })
 }
 
 // drawPlan returns a random sequence of mistakes for up to seven servers.
@@ -109,6 +116,7 @@ func (w *world) planOperating() {
 		}
 	}
 	w.write()
+	w.planBystander()
 	if w.plan.Deployment == FromStandalone {
 		w.at(2*standaloneTime, func() { w.makeMistakes(nil) })
 		return
@@ -119,7 +127,7 @@ func (w *world) planOperating() {
 // configure gives a server the correct configuration for the ensemble, undoing any mistake.
 func (w *world) configure(n *node) {
 	n.managed, n.standalone = w.plan.Deployment == SelfManaged || w.plan.Deployment == GrownFromOneServer, false
-	n.seeds, n.size, n.file = nil, w.plan.Servers, quorum.Config{Voters: w.voters}
+	n.seeds, n.size, n.file, n.listedAt = nil, w.plan.Servers, quorum.Config{Voters: w.voters}, w.listedAt
 }
 
 // awaitEnsemble takes volume snapshots of the servers' disks until the ensemble has formed, and then schedules the
@@ -130,7 +138,7 @@ func (w *world) awaitEnsemble() {
 	complete := !slices.ContainsFunc(members, func(n *node) bool {
 		return !n.serving || len(n.servers().Voters) != membership.TargetVoterCount(len(members)) || len(n.servers().AllServers()) != len(members)
 	})
-	if !complete {
+	if !complete || !w.bystanderInUse() {
 		w.after(time.Second, w.awaitEnsemble)
 		return
 	}
@@ -153,6 +161,9 @@ func (w *world) snapshotAll() {
 // makeMistakes carries out the operator's remaining mistakes in sequence, and then ends all partitions.
 func (w *world) makeMistakes(rest []OperatorError) {
 	if len(rest) == 0 {
+		if w.bystanders != nil {
+			w.after(3*time.Second, w.restartBystanderLeader)
+		}
 		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
 		return
 	}

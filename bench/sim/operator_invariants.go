@@ -13,12 +13,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// fenceTime is how long a split brain may last after its two sides can reach each other.
+// fenceTime is how long a split brain may go unreported after its two sides can reach each other.
 const fenceTime = 10 * time.Second
 
 // operatorChecks are the invariants that must hold even after an operator's mistakes have made the servers' histories
 // diverge.
-var operatorChecks = []Invariant{NoSplitBrain, NoSecondBootstrap, LastCopyNeverDeleted, IntactMajorityServes, RepairAdviceRestoresService, FollowerMatchesLeader, NoPanicOrDecodeError}
+var operatorChecks = []Invariant{
+	NoSplitBrain, SplitBrainReported, BystanderServes, LiveMemberKeepsItsID, NoSecondBootstrap, LastCopyNeverDeleted,
+	IntactMajorityServes, RepairAdviceRestoresService, FollowerMatchesLeader, NoPanicOrDecodeError,
+}
 
 // ackedWrites records the acknowledged writes of the scenario OperatorMistakes. Each creates a znode below the root.
 type ackedWrites struct {
@@ -45,7 +48,11 @@ func (w *world) write() {
 
 // noteApplied acknowledges a write when a leader applies it.
 func (w *world) noteApplied(n *node, r *schema.Record) {
-	if name := written(r); name != "" && n.leader != nil && n.serving && w.acked[name] == 0 {
+	switch name := written(r); {
+	case name == "" || n.leader == nil || !n.serving:
+	case n.isBystander:
+		w.bystanderWrites = append(w.bystanderWrites, name)
+	case w.acked[name] == 0:
 		w.result.Commits++
 		w.acked[name] = w.now
 		w.checkInterleaved(n)
@@ -78,7 +85,7 @@ func (w *world) leaders(withStandalone bool) []*node {
 }
 
 // hasSplitBrain reports whether two groups both accept writes although one knows an address of the other, which is a split
-// brain that fencing should end.
+// brain.
 func (w *world) hasSplitBrain() bool {
 	leaders := w.leaders(false)
 	for _, a := range leaders {
@@ -106,7 +113,7 @@ func knows(a, b *node) bool {
 
 // group returns a leader and the servers that serve with it.
 func (n *node) group() []*node {
-	return slices.DeleteFunc(slices.Clone(n.w.nodes), func(o *node) bool { return o != n && (!o.serving || o.leaderNode() != n) })
+	return slices.DeleteFunc(slices.Clone(n.w.allNodes()), func(o *node) bool { return o != n && (!o.serving || o.leaderNode() != n) })
 }
 
 // leaderNode returns the machine that a follower is linked to as its leader, or nil.
@@ -139,7 +146,7 @@ func (w *world) checkSameTree(n *node) {
 
 // checkBootstrap checks that a server does not bootstrap a second ensemble while it could know of the first.
 func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
-	if b.InitialCluster == "" || w.firstMistake == 0 || w.hasBootstrapped(b.InitialCluster, n) {
+	if b.InitialCluster == "" || n.isBystander || w.firstMistake == 0 || w.hasBootstrapped(b.InitialCluster, n) {
 		return
 	}
 	for _, o := range w.nodes[:w.plan.Servers] {
@@ -197,7 +204,7 @@ func (d *disk) writes(upTo wire.Zxid) map[string]bool {
 func (w *world) copies(committed bool) map[string]bool {
 	all := make(map[string]bool)
 	disks := slices.Clone(w.setAside)
-	for _, n := range w.nodes {
+	for _, n := range w.allNodes() {
 		disks = append(disks, *n.disk)
 	}
 	for _, d := range disks {
@@ -240,15 +247,6 @@ func (w *world) checkLastCopies() {
 // majority must resume serving without manual repair.
 func (w *world) hasIntactMajority() bool {
 	grown := slices.ContainsFunc(w.nodes[w.plan.Servers:], func(n *node) bool { return n.tree != nil && !n.isClone })
-	made := func(kinds ...OperatorErrorKind) bool {
-		return slices.ContainsFunc(w.plan.OperatorErrors, func(m OperatorError) bool { return slices.Contains(kinds, m.Kind) })
-	}
-	switch {
-	case w.plan.Deployment == GrownFromOneServer && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAllServers, CloneServer):
-		return false // a documented limitation: the first server may bootstrap a second ensemble that others then join
-	case w.plan.Deployment == GrownFromOneServer && made(CloneServer) && made(RestoreAllServers):
-		return false // a documented limitation: a running clone of the former sole voter may fence the restored servers
-	}
 	return w.plan.Deployment != FromStandalone && len(w.damaged) <= (w.plan.Servers-1)/2 && !(grown && len(w.damaged) > 1)
 }
 
@@ -282,13 +280,33 @@ func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
 	w.at(min(w.now+step, deadline), func() { w.awaitHealing(deadline, wholeFor+step) })
 }
 
-// checkHealed checks that no split brain is left, and that an unaffected majority serves. It is called fenceTime after
+// checkSplitBrains checks that every stale sole voter has yielded, and that both sides report each remaining split brain.
+func (w *world) checkSplitBrains() {
+	reports := func(leader *node) bool {
+		return slices.ContainsFunc(leader.group(), func(n *node) bool { return n.conflict != nil })
+	}
+	leaders := slices.DeleteFunc(slices.Clone(w.allNodes()), func(n *node) bool { return !n.serving || n.leader == nil || n.standalone })
+	for _, a := range leaders {
+		for _, b := range leaders {
+			if a == b || !knows(a, b) {
+				continue
+			}
+			if !reports(a) || !reports(b) {
+				w.fail(SplitBrainReported, "%s and %s both lead, and do not both report it: %s", a.address(), b.address(), w.describeAll())
+			}
+			group, sole := a.lineage(), b.lineage()
+			if sole.IsSoleVoter && sole.ConfigVersion == 0 && group.Voters > 1 && group.ClusterID == sole.ClusterID && slices.Contains(group.Members, sole.Address) {
+				w.fail(NoSplitBrain, "the stale sole voter %s still accepts writes: %s", b.address(), w.describeAll())
+			}
+		}
+	}
+}
+
+// checkHealed checks that every split brain is reported, and that an unaffected majority serves. It is called fenceTime after
 // the operator's last mistake and the last partition.
 func (w *world) checkHealed() {
 	w.tracef("HEALED: %s", w.describeAll())
-	if w.hasSplitBrain() {
-		w.fail(NoSplitBrain, "two groups accept writes %v after the network has healed: %s", fenceTime, w.describeAll())
-	}
+	w.checkSplitBrains()
 	if w.hasIntactMajority() && !slices.ContainsFunc(w.leaders(false), func(n *node) bool { return w.missingEarlyWrite(n) == "" }) {
 		w.fail(IntactMajorityServes, "the intact majority does not serve its data: %s", w.describeAll())
 	}
@@ -312,7 +330,7 @@ func (w *world) checkRemedied() {
 
 func (w *world) describeAll() string {
 	var all []string
-	for _, n := range w.nodes {
+	for _, n := range w.allNodes() {
 		if n.tree != nil {
 			all = append(all, n.state())
 		}

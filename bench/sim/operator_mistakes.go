@@ -32,13 +32,19 @@ const (
 	RestoreOneServer                              // restore a backup on this server only
 	RestoreAllServers                             // restore a backup on all servers, in place
 	RestoreOnEmptyDisks                           // restore a backup on all servers, on empty disks
+	ReplaceFailedMachines                         // restore a backup on this server and two new machines, and power the old two on again
+	CloneMajority                                 // also start copies of two servers' disks, as an ensemble of their own
+	RollingRestart                                // restart the servers one at a time, which is harmless unless a copy waits
+	ListOtherEnsemble                             // configure the servers with an address of the bystander
+	ListedByOtherEnsemble                         // configure the bystander with the server's address
 	NumOperatorErrorKinds
 )
 
 func (k OperatorErrorKind) String() string {
 	return [...]string{"wipe the disk", "restore the oldest snapshot", "restore a snapshot", "clone", "run standalone", "edit the size",
 		"edit the seeds", "scale up", "scale down", "scale down without leave", "stale DNS",
-		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks"}[k]
+		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks",
+		"replace failed machines", "clone a majority", "restart in turn", "list another ensemble", "be listed by another ensemble"}[k]
 }
 
 // OperatorError is one harmful operator action, and the server that it affects.
@@ -72,7 +78,16 @@ func (w *world) makeMistake(m OperatorError) {
 	case RestoreAnyVolumeSnapshot:
 		w.replaceDisk(n, pick(w, w.snapshots[n]))
 	case CloneServer:
-		n = w.clone(n)
+		n = w.cloneServer(n)
+	case CloneMajority:
+		w.cloneMajority(m.Server, m.PartitionedAfterwards)
+		return
+	case RollingRestart:
+		w.restartInTurn(m.Server)
+	case ListOtherEnsemble:
+		w.listBystander(n)
+	case ListedByOtherEnsemble:
+		w.listInBystander(n)
 	case RunStandalone:
 		w.replaceDisk(n, newDisk(w, n).copied())
 		n.idle = w.o.Seed%3 == 1
@@ -97,13 +112,10 @@ func (w *world) makeMistake(m OperatorError) {
 		w.restoreBackup([]*node{n}, false)
 		w.damaged[n] = true
 	case RestoreAllServers, RestoreOnEmptyDisks:
-		w.restoreBackup(w.servers(), m.Kind == RestoreOnEmptyDisks)
-		if w.restoring = nil; m.Kind == RestoreOnEmptyDisks && n.managed {
-			w.restoring = w.servers()
-		}
-		if m.Kind == RestoreOnEmptyDisks && n.managed && slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address()) }) {
-			w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no leftover member of the old ensemble
-		}
+		w.restoreEnsemble(m.Kind == RestoreOnEmptyDisks)
+	case ReplaceFailedMachines:
+		w.retireMachines(m.Server)
+		w.restoreEnsemble(true)
 	}
 	if m.PartitionedAfterwards && n != nil {
 		isolation(w, n, partitionTime)
@@ -111,11 +123,27 @@ func (w *world) makeMistake(m OperatorError) {
 	}
 }
 
+// restoreEnsemble restores the backup on all servers. If empty is true, their disks are replaced first.
+func (w *world) restoreEnsemble(empty bool) {
+	w.restoreBackup(w.servers(), empty)
+	w.restoring = nil
+	if !empty || !w.nodes[0].managed {
+		return
+	}
+	w.restoring = w.servers()
+	leftover := func(o *node) bool {
+		return o.isClone && o.alive || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address())
+	}
+	if slices.ContainsFunc(w.nodes, leftover) {
+		w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no member of the old ensemble
+	}
+}
+
 // interruptRestore models a documented limitation: self-managed servers that are restored on empty disks bootstrap,
 // which needs all of them. So if a mistake removes or adds a server before they have served, they count as damaged too.
 func (w *world) interruptRestore(kind OperatorErrorKind) {
 	switch kind {
-	case SetEnsembleSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
+	case SetEnsembleSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks, RollingRestart:
 		return
 	}
 	for _, n := range w.restoring {
@@ -152,19 +180,6 @@ func (w *world) spare() *node {
 	return nil
 }
 
-// clone starts a copy of a server's disk and configuration at another address.
-func (w *world) clone(n *node) *node {
-	c := w.spare()
-	if c == nil {
-		return nil
-	}
-	w.configure(c)
-	c.id, c.isClone, w.separated = n.id, true, true // no member knows the clone's address
-	c.install(pick(w, w.snapshots[n]))
-	c.boot()
-	return c
-}
-
 // runStandalone restarts a server in standalone mode, and after standaloneTime restarts it with its previous
 // configuration.
 func (w *world) runStandalone(n *node) {
@@ -188,7 +203,7 @@ func (w *world) misconfigure(n *node, kind OperatorErrorKind) {
 	if n.size = 1; kind == SetSelfAsOnlySeed {
 		n.seeds = []string{n.address()}
 		if !n.managed {
-			n.file, w.damaged[n], w.separated = aloneIn(wire.ServerID(n.host)), true, true
+			n.file, w.damaged[n], w.separated = aloneIn(wire.ServerID(n.slot)), true, true
 		}
 	}
 	n.boot()

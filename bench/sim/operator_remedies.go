@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,28 +19,105 @@ const (
 	remedyTime  = 6 * time.Second // how long the operator waits after each repair step
 )
 
-// followAdvice follows the repair advice of one unavailable server at a time, until every running server is serving. It fails
-// the run once the remaining attempts are used up.
+// followAdvice follows the servers' advice until every running server serves in one ensemble. It fails the run once the
+// remaining attempts are used up.
 func (w *world) followAdvice(left int) {
 	waiting := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.alive || n.serving })
 	switch {
-	case len(waiting) == 0:
+	case len(waiting) == 0 && !w.hasSplitBrain():
 		w.checkRemedied()
 		return
 	case left == 0:
 		w.fail(RepairAdviceRestoresService, "the remedies do not restore service: %s", w.describeAll())
 		return
+	case w.correctForeignAddresses() || w.endSplitBrain():
+		w.result.OperatorRepairs++
+	default:
+		w.followOneRemedy(waiting, left)
 	}
+	w.after(remedyTime, func() { w.followAdvice(left - 1) })
+}
+
+// followOneRemedy carries out the remedy of one unavailable server. In half of the runs it does so on every server that
+// shows the same cause, as an operator's script would.
+func (w *world) followOneRemedy(waiting []*node, turn int) {
+	causes, processes := make(map[*node]any), make(map[*node]uint64)
+	for _, n := range waiting {
+		causes[n], processes[n] = n.cause(), n.process()
+	}
+	var remedied any
 	for i := range waiting { // skip servers whose remedy has to be applied to another server
-		n := waiting[(i+left)%len(waiting)]
+		n := waiting[(i+turn)%len(waiting)]
+		if remedied != nil && (w.o.Seed/2%2 == 0 || causes[n] != remedied || n.process() != processes[n]) {
+			continue
+		}
 		if state := n.state(); n.followRemedy() {
+			remedied = causes[n]
 			w.result.OperatorRepairs++
 			w.tracef("REMEDY: %s", state)
 			w.summarize("the operator follows the advice: %s", state)
-			break
 		}
 	}
-	w.after(remedyTime, func() { w.followAdvice(left - 1) })
+}
+
+// cause returns why a server is unavailable: a bootstrap.WaitCause or a lifecycle.UnavailableCause.
+func (n *node) cause() any {
+	if n.bootstrapper != nil {
+		return n.waiting.Cause
+	}
+	return n.diagnose().UnavailableCause
+}
+
+// correctForeignAddresses restarts the servers whose configuration has an address of the bystander, without it. It reports
+// whether there were any.
+func (w *world) correctForeignAddresses() (some bool) {
+	foreign := func(address string) bool { o := w.nodeAt(address); return o != nil && o.isBystander }
+	for _, n := range w.nodes {
+		if n.alive && slices.ContainsFunc(slices.AppendSeq(slices.Clone(n.seeds), maps.Values(n.listedAt)), foreign) {
+			w.stop(n)
+			w.configure(n)
+			n.boot()
+			some = true
+		}
+	}
+	return some
+}
+
+// endSplitBrain stops the side of a reported split brain that should not run, and makes its servers join the other side.
+// It reports whether there was a split brain.
+func (w *world) endSplitBrain() bool {
+	if !w.hasSplitBrain() {
+		return false
+	}
+	// The operator knows which machines are copies, and which side has the ensemble's data.
+	merit := func(leader *node) (score int) {
+		for _, n := range leader.group() {
+			if !n.isClone && !w.damaged[n] {
+				score += 10
+			}
+			if !n.isClone {
+				score++
+			}
+		}
+		if w.missingEarlyWrite(leader) == "" {
+			score += 100
+		}
+		return score
+	}
+	leaders := w.leaders(false)
+	keep := slices.MaxFunc(leaders, func(a, b *node) int { return merit(a) - merit(b) })
+	var discard []*node
+	for _, leader := range leaders {
+		if leader != keep || w.o.PlantedBug == RemedyDiscardsData {
+			discard = append(discard, leader.group()...)
+		}
+	}
+	w.tracef("REMEDY: keep the group of %s", keep.address())
+	w.summarize("the operator keeps the group of %s, and stops the others", keep.address())
+	for _, n := range discard {
+		w.moveDataAndRejoin(n, false)
+	}
+	return true
 }
 
 func (n *node) diagnose() lifecycle.Diagnosis {
@@ -55,7 +134,9 @@ func (n *node) followRemedy() bool {
 	}
 	switch d := n.diagnose(); d.UnavailableCause {
 	case lifecycle.Fenced:
-		w.moveDataAndRejoin(w.o.PlantedBug.serverToDiscard(n), false)
+		w.moveDataAndRejoin(n, false)
+	case lifecycle.DuplicateID:
+		n.stopCopy()
 	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
 		return w.startOthers() || n.resolveRefusal()
 	case lifecycle.StaleConfig:
@@ -127,11 +208,29 @@ func (n *node) followBootstrapRemedy() bool {
 	return true
 }
 
+// stopCopy stops the copies among the processes with this server's id, and restarts this server unless it is one.
+func (n *node) stopCopy() {
+	w := n.w
+	other := w.nodeAt(cmp.Or(n.winner, n.diagnose().Address))
+	switch {
+	case n.isClone:
+		w.stop(n)
+	case other != nil && other.isClone:
+		w.stop(other)
+		n.restart()
+	case other != nil && other.member() && other.id == n.id: // a rolled-back leader has assigned the id twice
+		w.moveDataAndRejoin(n, false)
+	default:
+		n.restart()
+	}
+}
+
 // startOthers starts the servers that were scaled down, and reports whether there were any.
 func (w *world) startOthers() (some bool) {
 	for _, n := range w.nodes {
 		if !n.alive && n.tree != nil && !n.isClone && !n.discarded {
-			if some = true; !slices.Contains(w.dnsRecords, n.address()) {
+			some = true
+			if !slices.Contains(w.dnsRecords, n.address()) {
 				w.dnsRecords = append(slices.Clip(w.dnsRecords), n.address())
 			}
 			n.boot()
@@ -292,7 +391,13 @@ func (n *node) restartTrusted() bool {
 func (w *world) moveDataAndRejoin(n *node, trusted bool) {
 	w.stop(n)
 	w.setAside = append(w.setAside, *n.disk)
-	if n.disk.wipe(); !n.isClone {
+	n.disk.wipe()
+	for _, o := range w.nodes { // an operator discards one side of a conflict, never both
+		if o.refusedBy == n {
+			o.refusedBy = nil
+		}
+	}
+	if !n.isClone {
 		w.configure(n)
 		n.trusted = trusted
 		n.boot()

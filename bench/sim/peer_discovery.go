@@ -56,7 +56,7 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 // memberInfo returns a member's answer to discovery probes.
 func (n *node) memberInfo() peermsg.NodeInfo {
 	config, _ := n.config()
-	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: true, ID: n.id, Membership: config.text, InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
+	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: !n.duplicate, ID: n.id, Membership: config.text, InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
 		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, DataImported: n.onlyRestored()}
 	for _, id := range slices.Sorted(maps.Keys(n.located)) {
 		c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, n.located[id].address)
@@ -82,7 +82,8 @@ func (n *node) locate() {
 		addresses = append(addresses, n.hints[p.ID])
 	}
 	probes := n.probeAll(own, addresses, nil)
-	for _, l := range discovery.Locate(own, peers, n.probeAll(own, discovery.AddressesToProbe(own, probes), probes)) {
+	probes = n.w.o.PlantedBug.alterLocateProbes(n.probeAll(own, discovery.AddressesToProbe(own, probes), probes))
+	for _, l := range discovery.Locate(own, peers, probes) {
 		p := peers[slices.IndexFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID })]
 		if l.AddressChange != nil {
 			n.moves = append(n.moves, *l.AddressChange)

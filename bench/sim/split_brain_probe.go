@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -24,6 +25,9 @@ func (n *node) options() lifecycle.Options {
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
+	if n.w.operatorState != nil && n.w.o.PlantedBug.looksForDuplicates(n) { // only an operator starts a copy of a disk
+		o.ProcessID = n.process()
+	}
 	if !n.standalone {
 		o.ProbeInterval = probeInterval
 	}
@@ -42,6 +46,14 @@ func (n *node) LocalState() lifecycle.LocalState {
 		Znodes: int64(n.tree.Counts().Nodes - systemZnodes), Config: n.servers(), Addresses: n.addresses()}
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()
+	f.Restored = d.restore.ID != ""
+	if n.managed && !n.standalone {
+		c, _ := n.config()
+		f.CommittedAddresses = make(map[wire.ServerID]string)
+		for i, s := range c.list.Servers {
+			f.CommittedAddresses[s.ID] = c.addresses[i]
+		}
+	}
 	if k := len(d.log.entries); k > 0 && d.log.low == 0 && n.w.o.Scenario == OperatorMistakes {
 		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
 	}
@@ -59,7 +71,7 @@ func (n *node) addresses() map[wire.ServerID]string {
 		}
 	} else {
 		for _, id := range n.servers().AllServers() {
-			all[id] = addressOf(int(id))
+			all[id] = cmp.Or(n.listedAt[id], addressOf(int(id)))
 		}
 	}
 	all[n.id] = n.address()
@@ -142,8 +154,9 @@ func (n *node) refuses(o *node) bool {
 
 // nodeAt returns the server at an address, or nil.
 func (w *world) nodeAt(address string) *node {
-	if i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.address() == address }); i >= 0 {
-		return w.nodes[i]
+	all := w.allNodes()
+	if i := slices.IndexFunc(all, func(n *node) bool { return n.address() == address }); i >= 0 {
+		return all[i]
 	}
 	return nil
 }

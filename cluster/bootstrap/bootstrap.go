@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"troupe/cluster/membership"
+	"troupe/cluster/node"
 	"troupe/cluster/restore"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -170,6 +171,11 @@ func firstError(r DiscoveryRound) string {
 
 // joinExisting decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
 func (f *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Step {
+	// Any ensemble that lists this server's address probes it. The one that this server's own configuration names comes
+	// first, even while it has no leader.
+	if slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember && !s.LearnedFromProbe }) {
+		servers = slices.DeleteFunc(slices.Clone(servers), func(s ProbeResult) bool { return s.LearnedFromProbe && !sharesClusterWithSeed(servers, s) })
+	}
 	leader, leaderless, cause := "", []string(nil), Leaderless
 	for _, s := range servers {
 		if !s.NodeInfo.IsMember {
@@ -226,6 +232,13 @@ func (f *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		return Wait{Cause: OwnAddressUnknown}
 	}
 	return RequestJoin{leader}
+}
+
+// sharesClusterWithSeed reports whether a server may belong to the same ensemble as a member at a seed address.
+func sharesClusterWithSeed(servers []ProbeResult, s ProbeResult) bool {
+	return slices.ContainsFunc(servers, func(seed ProbeResult) bool {
+		return seed.NodeInfo.IsMember && !seed.LearnedFromProbe && node.SameCluster(seed.NodeInfo.ClusterID, s.NodeInfo.ClusterID)
+	})
 }
 
 // replaceMovedVoter picks the server id that an empty server with TrustEmptyServers takes if the ensemble has no leader and

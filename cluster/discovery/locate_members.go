@@ -29,10 +29,9 @@ type Location struct {
 
 // Locate returns the locations of the peers that have answered. own is this server's NodeInfo.
 //
-// While a peer's link is up, only that process counts, so a clone cannot displace it. Otherwise the first answer with
-// its id wins: the driver orders the seeds first, then listed addresses, then addresses learned from other members.
-// Without cluster ids to compare, that answer may come from an earlier ensemble on the same machines, so an answer at
-// the listed address takes precedence.
+// While a peer's link is up, only that process counts. Otherwise the process at the peer's committed address does, so a
+// copy never displaces a running member. If none answers there, the first answer with the peer's id wins: the driver
+// orders the seeds first, then addresses learned from other members.
 func Locate(own peermsg.NodeInfo, peers []Peer, probes []ProbeResult) (all []Location) {
 	for _, peer := range peers {
 		isPeer := func(p ProbeResult) bool {
@@ -43,7 +42,7 @@ func Locate(own peermsg.NodeInfo, peers []Peer, probes []ProbeResult) (all []Loc
 			continue
 		}
 		listed := slices.IndexFunc(probes, func(p ProbeResult) bool { return p.Address == peer.ConfiguredAddress && isPeer(p) })
-		if first := probes[i].Info; listed >= 0 && !probes[listed].answeredBy(first.ProcessID) && (own.ClusterID == "" || first.ClusterID == "") {
+		if listed >= 0 && !probes[listed].answeredBy(probes[i].Info.ProcessID) {
 			i = listed
 		}
 		info := probes[i].Info
@@ -53,7 +52,8 @@ func Locate(own peermsg.NodeInfo, peers []Peer, probes []ProbeResult) (all []Loc
 		l := Location{ID: peer.ID, Address: probes[i].Address}
 		switch advertised := membership.QuorumAddress(info.ServerLine); {
 		case answersAt(advertised):
-			if l.Address = advertised; advertised != peer.ConfiguredAddress {
+			l.Address = advertised
+			if advertised != peer.ConfiguredAddress {
 				l.AddressChange = &membership.AddressChange{ID: peer.ID, OldAddress: peer.ConfiguredAddress, ServerLine: info.ServerLine}
 			}
 		case answersAt(peer.DialedAddress):

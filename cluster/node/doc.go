@@ -11,9 +11,10 @@
 // Members compare their lineages (peermsg.SplitBrainInfo) in every link handshake, and by probing the members that they have
 // no link to and their discovery addresses. CompareLineage decides what follows:
 //
+//   - Two groups with different histories refuse each other's links, report a split brain, and both go on serving.
+//   - An unused server, and a stale sole voter, fence themselves instead. Nothing else does.
 //   - A server whose log lacks a committed configuration does not lead. This stops an old snapshot of a former sole voter.
-//   - Of two groups with different histories that both accept writes, one is fenced. Both compute the same winner.
-//   - A group without a quorum never fences one that clients have written to.
+//   - Of two processes with one member id, at most one votes: see duplicate_id.go.
 //   - A fenced server keeps its data, and stays fenced until its process ends.
 //
 // The package does no I/O, reads no clock and starts no goroutine.

@@ -36,6 +36,7 @@ type Host interface {
 	Send(zab.Send)
 	Probe(address string)
 	Discover()
+	DropLinks()
 	CloseLinksAndStop()
 
 	// The next methods report conditions to operators.
@@ -116,6 +117,8 @@ type (
 	ReportSplitBrain struct{ Peer *peermsg.SplitBrainInfo }
 	// ReportAbsentVoters reports the voters that were unreachable when the ensemble bootstrapped empty.
 	ReportAbsentVoters struct{ Voters []wire.ServerID }
+	// DropLinks takes all links down, so that the peers can link to another process with this server's id.
+	DropLinks struct{}
 	// CloseLinksAndStop closes all peer links and stops the server.
 	CloseLinksAndStop struct{}
 )
@@ -138,6 +141,7 @@ func (f ReportUnresolvedDigestMismatch) perform(_ *Machine, h Host) {
 }
 func (f ReportSplitBrain) perform(_ *Machine, h Host)   { h.ReportSplitBrain(f) }
 func (f ReportAbsentVoters) perform(_ *Machine, h Host) { h.ReportAbsentVoters(f.Voters) }
+func (DropLinks) perform(_ *Machine, h Host)            { h.DropLinks() }
 func (CloseLinksAndStop) perform(_ *Machine, h Host)    { h.CloseLinksAndStop() }
 
 func (f DelayElection) perform(_ *Machine, h Host) {

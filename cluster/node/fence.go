@@ -5,12 +5,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Fence says why a server must not serve. Winner describes the other side of a split brain that this server has lost.
-// If Winner is nil, Reason gives the cause.
+// Fence says why a server must not serve. Peer describes the server that it yields to. If Peer is nil, Reason gives the
+// cause.
 type Fence struct {
-	Self   peermsg.SplitBrainInfo
-	Winner *peermsg.SplitBrainInfo
-	Reason string
+	Self      peermsg.SplitBrainInfo
+	Peer      *peermsg.SplitBrainInfo
+	Duplicate bool // Peer is another process of the same member
+	Reason    string
 }
 
 // Fence stops this server's leader or follower role, and prevents it from starting another. The data stay untouched.
@@ -18,7 +19,8 @@ func (m *Machine) Fence(f Fence) []Effect {
 	if m.fence != nil || m.shuttingDown {
 		return nil
 	}
-	if m.fence = &f; m.hasRole() {
+	m.fence = &f
+	if m.hasRole() {
 		return []Effect{ResignLeadership{}, StopRole{}}
 	}
 	return append([]Effect{ResignLeadership{}}, m.halt()...)
@@ -35,5 +37,8 @@ func (m *Machine) halt() (out []Effect) {
 		h.JoinRejections = append(h.JoinRejections, zab.NotLeaderReply(j.From, j.Info))
 	}
 	m.halted, m.held = true, nil
+	if m.fence.Duplicate {
+		out = append(out, DropLinks{})
+	}
 	return append(out, h)
 }

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"slices"
+	"maps"
 
 	"troupe/cluster/quorum"
 	"troupe/wire"
@@ -18,41 +18,58 @@ type LocalState struct {
 	LogIntact             bool
 	Imported              bool  // the data come from a backup or an import, with no write since
 	Znodes                int64 // number of znodes that clients have created
+	HasClientWrites       bool  // a client has changed the tree, even if no znode is left
+	Restored              bool  // the data descend from a backup that was restored on this server
 	StandaloneLog         peermsg.LogFingerprint
 
 	Config        quorum.Config // the committed configuration
 	ConfigVersion wire.Zxid
 	Addresses     map[wire.ServerID]string // addresses of the configuration's members, and of this server
+	// CommittedAddresses has the members' addresses according to the configuration, which differ from Addresses while a
+	// member moves. It is nil for a static ensemble, whose servers may each have other names for the same member.
+	CommittedAddresses map[wire.ServerID]string
 }
 
 // Status is the in-memory part of what a server tells its peers about itself, such as whether it is serving or fenced.
 // It is immutable, so a driver may pass it to other goroutines.
 type Status struct {
-	self                     wire.ServerID
-	serving, leading, fenced bool
-	linked                   []wire.ServerID
-	seeds                    []string
+	self                                wire.ServerID
+	processID                           uint64
+	serving, leading, fenced, duplicate bool
+	linked                              map[wire.ServerID]uint64 // process id of each linked peer
+	seeds                               []string
 }
 
 // Status returns a snapshot of the Machine's current status.
 func (m *Machine) Status() Status {
-	s := Status{self: m.o.Self, serving: m.serving, leading: m.serving && m.leader == m.o.Self, fenced: m.fence != nil, seeds: m.seeds}
-	for id := range m.peers {
-		s.linked = append(s.linked, id)
+	return Status{
+		self: m.o.Self, processID: m.o.ProcessID, linked: maps.Clone(m.peerProcesses), seeds: m.seeds,
+		serving: m.serving, leading: m.serving && m.leader == m.o.Self,
+		fenced: m.fence != nil, duplicate: m.fence != nil && m.fence.Duplicate,
 	}
-	return s
 }
 
 // Lineage returns the summary of this server's cluster id, history and configuration that it sends in handshakes and
 // probes, so that peers can detect a split brain.
 func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
-	l := peermsg.SplitBrainInfo{Server: s.self, Address: f.Addresses[s.self], AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(max(f.CurrentEpoch, f.LastZxid.Epoch())),
-		Znodes: f.Znodes, ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
-		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: isSoleQuorum(s.self, f.Config), Fenced: s.fenced}
+	l := peermsg.SplitBrainInfo{
+		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
+		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(max(f.CurrentEpoch, f.LastZxid.Epoch())),
+		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored,
+		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
+		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: isSoleQuorum(s.self, f.Config),
+		Fenced: s.fenced, Duplicate: s.duplicate,
+		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
+	}
 	for _, id := range f.Config.AllServers() {
 		l.Members = append(l.Members, f.Addresses[id])
-		if id == s.self || slices.Contains(s.linked, id) {
+		l.CommittedAddresses[id] = f.CommittedAddresses[id]
+		process, linked := s.linked[id]
+		if id == s.self || linked {
 			l.ConnectedMembers = append(l.ConnectedMembers, f.Addresses[id])
+		}
+		if process != 0 {
+			l.LinkedProcesses[id] = peermsg.LinkedProcess{ProcessID: process, Address: f.Addresses[id]}
 		}
 	}
 	// Announce the cluster id only once a quorum has stored it.
@@ -85,6 +102,11 @@ func contains(h peermsg.EpochHistory, last wire.Zxid, other peermsg.EpochHistory
 	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !historyUpTo(h, last).WasDiscardedByLaterLeader(z)
 }
 
+// includesHistoryOf reports whether a's log has every record that b knows to be committed.
+func includesHistoryOf(a, b peermsg.SplitBrainInfo) bool {
+	return contains(a.EpochHistory, max(a.LastZxid, a.AppliedZxid), b.EpochHistory, b.AppliedZxid)
+}
+
 // diverged reports whether two members of one cluster have committed different entries, so that neither log is a prefix
 // of the other.
 func diverged(a, b peermsg.SplitBrainInfo) bool {
@@ -102,28 +124,4 @@ func lacksConfig(a, b peermsg.SplitBrainInfo) bool {
 	}
 	// The first condition excludes a configuration restored from a backup, whose version is not the zxid of any record.
 	return contains(b.EpochHistory, b.AppliedZxid, b.EpochHistory, b.ConfigVersion) && !contains(a.EpochHistory, last, b.EpochHistory, b.ConfigVersion)
-}
-
-// lastSharedZxid returns a's last zxid under the last leader that both a and b have followed, or 0 if no such leader is
-// known. This distinguishes an original disk from its copy, which never has more records from that leader.
-func lastSharedZxid(a, b peermsg.SplitBrainInfo) wire.Zxid {
-	mine, theirs := historyUpTo(a.EpochHistory, a.AppliedZxid), historyUpTo(b.EpochHistory, b.AppliedZxid)
-	for i, t := range slices.Backward(mine) {
-		switch {
-		case t.Number == 0 || isEndMarker(mine, i) || !slices.Contains(theirs, t):
-		case i == len(mine)-1:
-			return a.AppliedZxid
-		case isEndMarker(mine, i+1):
-			return wire.Zxid(mine[i+1].Number)
-		default: // the same leader continued in a new epoch (epoch rollover)
-			return wire.Zxid(mine[i+1].First) << 32
-		}
-	}
-	return 0
-}
-
-// isEndMarker reports whether entry i of a history only marks the last zxid of the previous tenure, instead of starting a
-// tenure: see peermsg.EpochHistory.
-func isEndMarker(h peermsg.EpochHistory, i int) bool {
-	return i+1 < len(h) && h[i+1].First == h[i].First
 }

@@ -11,6 +11,8 @@ import (
 // Options are the settings of a Machine.
 type Options struct {
 	Self wire.ServerID
+	// ProcessID is the random id of this process. If it is 0, the server does not look for duplicates of itself.
+	ProcessID uint64
 	// ReadOnlyDelay is the time without a leader after which the server serves reads. If it is 0, the server never
 	// does.
 	ReadOnlyDelay time.Duration
@@ -45,8 +47,10 @@ type Machine struct {
 	shuttingDown bool
 	stopped      bool
 
-	peers map[wire.ServerID]*peermsg.Notification // the linked servers, with their last notifications; nil before the first
+	peers         map[wire.ServerID]*peermsg.Notification // the linked servers, with their last notifications; nil before the first
+	peerProcesses map[wire.ServerID]uint64                // the process id of each linked server
 
+	duplicateCheck
 	emptyState
 	prober
 	readOnlyState
@@ -58,10 +62,16 @@ func New(o Options) *Machine {
 	if o.CompareLineage == nil {
 		o.CompareLineage = CompareLineage
 	}
-	return &Machine{o: o, leader: wire.Nobody, readOnlyState: readOnlyState{after: o.ReadOnlyDelay}, peers: make(map[wire.ServerID]*peermsg.Notification),
-		emptyState: emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
-		prober: prober{suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
-			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool)}}
+	return &Machine{
+		o: o, leader: wire.Nobody, readOnlyState: readOnlyState{after: o.ReadOnlyDelay},
+		peers: make(map[wire.ServerID]*peermsg.Notification), peerProcesses: make(map[wire.ServerID]uint64),
+		duplicateCheck: duplicateCheck{awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]claim)},
+		emptyState:     emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
+		prober: prober{
+			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
+			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool),
+		},
+	}
 }
 
 // Leader returns the current leader, or wire.Nobody during an election.
@@ -92,6 +102,9 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	m.disk, m.looking = d, true
 	out := m.checkAgainstPeers()
 	m.elections++
+	if m.withholdsVote() { // the peers must still learn that this server has data
+		return append(out, ResignLeadership{}, ReloadDiskState{m.disk})
+	}
 	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
 		m.superseded = nil
 	}
@@ -132,7 +145,8 @@ func (m *Machine) OnRoleServing() []Effect {
 	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self {
 		return nil
 	}
-	if m.reading = false; m.reader {
+	m.reading = false
+	if m.reader {
 		m.ready = true
 		return []Effect{StopReadOnlyRole{}}
 	}
@@ -141,6 +155,7 @@ func (m *Machine) OnRoleServing() []Effect {
 	m.needSnapshot, m.yielding = false, false
 	m.serving, m.served, m.diverged = true, true, false
 	m.superseded, m.listening, m.rejections = nil, false, 0
+	clear(m.claims)
 	return []Effect{s}
 }
 
@@ -181,7 +196,8 @@ const (
 // restartElection starts the next election, with exponential backoff after consecutive roles that never served.
 // Otherwise a server that cannot succeed would start roles as fast as its disk allows.
 func (m *Machine) restartElection() Effect {
-	if m.failed++; m.failed < 2 {
+	m.failed++
+	if m.failed < 2 {
 		return FlushLog{}
 	}
 	const doublings = 5 // enough doublings to reach maxPause, but too few to overflow

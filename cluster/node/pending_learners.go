@@ -55,15 +55,18 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 	return m.hasRole(), nil
 }
 
-// PeerConnected says that the link to another server is up.
-func (m *Machine) PeerConnected(peer wire.ServerID) {
-	m.peers[peer] = nil
+// PeerConnected says that the link to another server is up. processID identifies the process at its other end, and leads
+// is true if that process led the ensemble during the handshake.
+func (m *Machine) PeerConnected(peer wire.ServerID, processID uint64, leads bool) []Effect {
+	m.peers[peer], m.peerProcesses[peer] = nil, processID
 	delete(m.mismatched, peer)
+	return m.onMemberLinked(peer, leads)
 }
 
 // PeerDisconnected says that another server cannot be reached any more.
 func (m *Machine) PeerDisconnected(peer wire.ServerID) {
 	delete(m.peers, peer)
+	delete(m.peerProcesses, peer)
 	m.release(peer)
 }
 

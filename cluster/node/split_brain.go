@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"slices"
 
 	"troupe/wire/peermsg"
@@ -16,118 +15,117 @@ const (
 	// Compatible means that the two servers' histories and configurations do not conflict. Package handshake may still
 	// reject the link.
 	Compatible LineageVerdict = iota
-	// ConfigSuperseded means that the peer has a newer committed configuration, and that this server must not lead until it
-	// has that configuration too.
+	// ConfigSuperseded means that the peer has all of this server's history and a newer committed configuration. This
+	// server must not lead until it has that configuration too.
 	ConfigSuperseded
 	// StandaloneDataMismatch means that both servers have data from running standalone, and that the data differ.
 	StandaloneDataMismatch
-	// SplitBrainWon means that there is a split brain, and that this server is not fenced.
-	SplitBrainWon
-	// SplitBrainLost means that there is a split brain, and that this server is fenced.
-	SplitBrainLost
+	// DuplicateProcess means that one of the two is a second process of a member, and is fenced: see duplicate_id.go.
+	DuplicateProcess
+	// SplitBrain means that the two servers belong to different groups. This server reports that, and goes on serving.
+	SplitBrain
+	// MustYield means that the two servers belong to different groups, and that this server fences itself.
+	MustYield
 )
 
-// ForbidsConnection reports whether the two servers must not link, because an election could replace either history with the
-// other.
+// ForbidsConnection reports whether the two servers must not link, because an election could replace either history
+// with the other.
 func (v LineageVerdict) ForbidsConnection() bool { return v >= StandaloneDataMismatch }
 
-// CompareLineage compares this server's lineage (cluster id, history and configuration) with a peer's, to detect a
-// split brain or a stale configuration. The two servers are assumed to belong together, because one has the other's
-// address in its configuration or among its discovery addresses.
+// CompareLineage compares this server's lineage with a peer's, to detect a split brain or a stale configuration.
 //
-// Invariant: CompareLineage(a, b) and CompareLineage(b, a) are never both SplitBrainLost.
+// No rule can tell a clone from its original, or a retired ensemble from its successor, so none picks a winner. Only an
+// unused server and a stale sole voter yield.
+//
+// Invariants: the verdict is never MustYield for a member of a group of several voters that is in use, and
+// CompareLineage(a, b) and CompareLineage(b, a) are never both MustYield.
 func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 	switch {
+	case self.Duplicate || peer.Duplicate:
+		return DuplicateProcess
 	case self.Fenced && peer.Fenced:
 		return Compatible
 	case self.ClusterID != "" && self.ClusterID == peer.ClusterID:
 		return compareSameCluster(self, peer)
-	case differ(self.StandaloneLog, peer.StandaloneLog):
+	case standaloneLogsDiffer(self.StandaloneLog, peer.StandaloneLog):
 		return StandaloneDataMismatch
-	case yields(self, peer):
-		return SplitBrainLost
-	case yields(peer, self):
-		return SplitBrainWon
+	case yieldsAsUnused(self, peer):
+		return MustYield
 	case !established(self) || !established(peer):
 		return Compatible
-	case self.Fenced:
-		return SplitBrainLost
-	case peer.Fenced:
-		return SplitBrainWon
-	case writable(self) && writable(peer):
-		return splitBrainVerdict(comparePrecedence(self, peer), peer)
-	case (writable(self) || writable(peer)) && !(slices.Contains(self.Members, peer.Address) && slices.Contains(peer.Members, self.Address)):
-		return SplitBrainWon // the two groups do not list each other, so no failed handshake would alert the operators
+	// An operator has created a restored server on purpose, so the ensemble that lists it may be the one it replaces.
+	case !self.Restored && outnumbersSoleVoter(peer, self) && inUse(peer) && leadsTo(self, peer) && lists(peer, self):
+		return MustYield
+	case self.Fenced || peer.Fenced || writable(self) && writable(peer):
+		return SplitBrain
+	case (writable(self) || writable(peer)) && !(lists(self, peer) && lists(peer, self)):
+		return SplitBrain // no failed handshake would alert the operators of both groups
 	}
 	return Compatible
 }
 
-// compareSameCluster compares two members of one cluster.
+// compareSameCluster compares two servers that have the same cluster id.
 func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
+	related := lists(peer, self) || leadsTo(self, peer)
 	// Two copies of a sole voter's disk will diverge with their next writes.
 	clones := self.IsSoleVoter && peer.IsSoleVoter && self.ConfigVersion == peer.ConfigVersion
 	if !diverged(self, peer) && !clones {
-		if behind {
+		// A group of several voters that serves has a quorum of its own. If that quorum is outdated, it ends by itself.
+		servesWithPeers := self.Serving && !self.IsSoleVoter
+		startsAlone := !self.Serving && self.IsSoleVoter
+		if behind && !servesWithPeers && (related || startsAlone) {
 			return ConfigSuperseded
 		}
 		return Compatible
 	}
-	order := cmp.Or(cmp.Compare(lastSharedZxid(self, peer), lastSharedZxid(peer, self)), compareBools(ahead, behind))
-	if clones { // prefer the original over its copy, which has been serving for a shorter time
-		order = cmp.Or(order, compareBools(self.Serving, peer.Serving), cmp.Compare(len(peer.EpochHistory), len(self.EpochHistory)))
-	}
-	order = cmp.Or(order, comparePrecedence(self, peer))
 	switch {
-	case self.Fenced:
-		return SplitBrainLost
-	case peer.Fenced:
-		return SplitBrainWon
-	case writable(self) && (writable(peer) || behind), writable(peer) && ahead:
-		return splitBrainVerdict(order, peer)
-	case behind && (!ahead || order < 0):
-		return ConfigSuperseded
+	case outnumbersSoleVoter(peer, self) && behind && !ahead && related:
+		return MustYield
+	case self.Fenced || peer.Fenced, writable(self) && (writable(peer) || behind), writable(peer) && ahead:
+		return SplitBrain
+	case !isListedMember(self, peer):
+		return SplitBrain // a copy that went on elsewhere must not take a member's place, or replace this server's data
 	}
-	return Compatible // no fencing: a quorum picks one history, and the other is quarantined (see zab.LogDiverged)
+	return Compatible // a quorum picks one history, and the other is quarantined (see zab.LogDiverged)
 }
 
-// splitBrainVerdict decides which side of a split brain is fenced. order is positive if this server's group takes precedence.
-func splitBrainVerdict(order int, peer peermsg.SplitBrainInfo) LineageVerdict {
-	if order < 0 && writable(peer) {
-		return SplitBrainLost
+// yieldsAsUnused reports whether self has never been used, and stands in the way of another ensemble. Most likely it
+// has lost its disk, and would serve an empty tree to that ensemble's clients. Fencing it hides no write.
+func yieldsAsUnused(self, peer peermsg.SplitBrainInfo) bool {
+	switch {
+	case inUse(self) || self.Restored || !writable(self) || peer.ClusterID == "" || peer.Fenced:
+		return false
+	case self.IsSoleVoter:
+		return (inUse(peer) || outnumbersSoleVoter(peer, self)) && (lists(peer, self) || leadsTo(self, peer))
 	}
-	return SplitBrainWon
+	return inUse(peer) && peer.Serving && leadsTo(self, peer)
 }
 
-// comparePrecedence returns a positive number if a's group takes precedence over b's. It uses only facts on which all
-// members of a group agree, so that every pair of servers picks the same group.
-func comparePrecedence(a, b peermsg.SplitBrainInfo) int {
-	return cmp.Or(
-		compareBools(unused(b), unused(a)),
-		// If one group runs at an address that the other lists as a member, it was formed later, and loses.
-		compareBools(overlap(a.Members, b.ConnectedMembers), overlap(b.Members, a.ConnectedMembers)),
-		compareBools(meantToJoin(b, a), meantToJoin(a, b)),
-		cmp.Compare(a.Voters, b.Voters),
-		cmp.Compare(a.ClusterID, b.ClusterID),
-		cmp.Compare(lastTerm(a), lastTerm(b)),
-		cmp.Compare(a.Address, b.Address))
+// outnumbersSoleVoter reports whether group serves with several voters, and sole is a sole voter that is not fenced.
+func outnumbersSoleVoter(group, sole peermsg.SplitBrainInfo) bool {
+	return sole.IsSoleVoter && !sole.Fenced && group.Serving && !group.IsSoleVoter
 }
 
-// meantToJoin reports whether a is a single-member ensemble whose discovery addresses lead to b. The rule cannot apply
-// to larger groups: their members' addresses may differ, so the two groups could fence each other.
-func meantToJoin(a, b peermsg.SplitBrainInfo) bool {
-	return len(a.Members) == 1 && overlap(a.Seeds, b.ConnectedMembers)
+// lists reports whether a's membership has b's address.
+func lists(a, b peermsg.SplitBrainInfo) bool { return slices.Contains(a.Members, b.Address) }
+
+// leadsTo reports whether a's own configuration, its membership or its discovery addresses, names a running server of
+// b's group.
+func leadsTo(a, b peermsg.SplitBrainInfo) bool {
+	return slices.ContainsFunc(b.ConnectedMembers, func(address string) bool {
+		return address != a.Address && (slices.Contains(a.Members, address) || slices.Contains(a.Seeds, address))
+	})
 }
 
-// yields reports whether a must be fenced in favor of b, even if b has no quorum. That is so if a is an empty
-// single-member ensemble and b is another ensemble with data. Most likely a has lost its disk, and would serve its
-// clients an empty tree.
-func yields(a, b peermsg.SplitBrainInfo) bool {
-	return a.IsSoleVoter && len(a.Members) == 1 && unused(a) && b.ClusterID != "" && b.ConfigVersion != 0 && b.Znodes > 0 && !b.Fenced
+// isListedMember reports whether peer is a member of self's committed configuration, at its committed address.
+func isListedMember(self, peer peermsg.SplitBrainInfo) bool {
+	address, listed := self.CommittedAddresses[peer.Server]
+	return listed && (address == "" || address == peer.Address)
 }
 
-// unused reports whether a group has no client znodes, and has never been reconfigured.
-func unused(l peermsg.SplitBrainInfo) bool { return l.ConfigVersion == 0 && l.Znodes == 0 }
+// inUse reports whether a client has ever written to a server's tree.
+func inUse(l peermsg.SplitBrainInfo) bool { return l.HasClientWrites || l.Znodes > 0 }
 
 // established reports whether a server's data permanently belongs to one ensemble. That is so if the server has a
 // cluster id, or has served as the only member of a static configuration, which never gets a cluster id.
@@ -138,29 +136,8 @@ func established(l peermsg.SplitBrainInfo) bool {
 // writable reports whether a server accepts writes, or could do so without any other server.
 func writable(l peermsg.SplitBrainInfo) bool { return !l.Fenced && (l.Serving || l.IsSoleVoter) }
 
-// differ reports whether two standalone logs are known not to be copies of one another.
-func differ(a, b peermsg.LogFingerprint) bool {
+// standaloneLogsDiffer reports whether two standalone logs are known not to be copies of one another.
+func standaloneLogsDiffer(a, b peermsg.LogFingerprint) bool {
 	unequal := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
 	return unequal(a.FirstRecordHash, b.FirstRecordHash) || a.Zxid == b.Zxid && unequal(a.LastRecordHash, b.LastRecordHash)
-}
-
-func lastTerm(l peermsg.SplitBrainInfo) uint64 {
-	if h := historyUpTo(l.EpochHistory, l.AppliedZxid); len(h) > 0 {
-		return h[len(h)-1].Number
-	}
-	return 0
-}
-
-func overlap(a, b []string) bool {
-	return slices.ContainsFunc(a, func(address string) bool { return slices.Contains(b, address) })
-}
-
-func compareBools(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
 }

@@ -11,7 +11,7 @@ import (
 
 const (
 	// discoverEvery is the interval between two probes of the discovery addresses. Together with the probe timeout, it
-	// bounds how long a split brain lasts once its two sides can reach each other.
+	// bounds how long a split brain goes unreported once its two sides can reach each other.
 	discoverEvery = 4 * time.Second
 	// conflictTimeout is how long a split brain is still reported after it was last observed.
 	conflictTimeout = 3 * discoverEvery
@@ -62,6 +62,7 @@ func (m *Machine) Start(f LocalState) []Effect {
 	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
 	// empty self-managed server has already waited before its bootstrap.
 	m.listening = m.o.Reconfig && isSoleQuorum(m.o.Self, f.Config) && f.LogIntact
+	m.beginDuplicateCheck(f)
 	return append([]Effect{FlushLog{}}, m.probe(f)...)
 }
 
@@ -78,7 +79,7 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 		m.conflict, out = nil, append(out, ReportSplitBrain{})
 	}
 	maps.DeleteFunc(m.suspects, func(_ string, until time.Duration) bool { return m.uptime > until })
-	return slices.Concat(out, m.reportUnreachable(), m.probe(f))
+	return slices.Concat(out, m.expireDuplicateCheck(), m.reportUnreachable(), m.probe(f))
 }
 
 // probe probes the unlinked members and the members of conflicting groups, and resolves the discovery addresses every
@@ -87,6 +88,7 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 func (m *Machine) probe(f LocalState) []Effect {
 	self := m.Status().Lineage(f)
 	out := m.probeAll(self, slices.Concat(self.Members, slices.Sorted(maps.Keys(m.suspects))))
+	out = append(out, m.probeDuplicates(f)...)
 	missing := len(self.ConnectedMembers) < len(self.Members)
 	if m.o.SelfManaged && !m.discovering && (missing || m.uptime >= m.nextDiscover) {
 		m.discovering, m.nextDiscover, out = true, m.uptime+discoverEvery, append(out, Discover{})
@@ -106,7 +108,8 @@ func (m *Machine) probeAll(self peermsg.SplitBrainInfo, addresses []string) (out
 // OnSeedsResolved probes the discovery addresses. If there are none, as after a failed lookup, it probes the last known
 // ones.
 func (m *Machine) OnSeedsResolved(f LocalState, addresses []string) []Effect {
-	if m.discovering = false; len(addresses) > 0 {
+	m.discovering = false
+	if len(addresses) > 0 {
 		m.seeds = slices.Clone(addresses[:min(len(addresses), maxAddresses)])
 	}
 	return m.probeAll(m.Status().Lineage(f), m.seeds)
@@ -115,10 +118,12 @@ func (m *Machine) OnSeedsResolved(f LocalState, addresses []string) []Effect {
 // OnProbeResult handles the reply to a split-brain probe that was sent to address. peer is nil if no member has
 // answered.
 func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.SplitBrainInfo) []Effect {
-	if delete(m.inFlight, address); peer == nil {
-		return nil
+	delete(m.inFlight, address)
+	out := m.checkDuplicate(f, address, peer)
+	if peer == nil {
+		return out
 	}
-	return m.OnPeerLineage(f, *peer, true)
+	return append(out, m.OnPeerLineage(f, *peer, true)...)
 }
 
 // OnPeerLineage checks the cluster id, history and configuration that a peer has sent in a handshake or a probe.
@@ -127,11 +132,6 @@ func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Spli
 func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trusted bool) []Effect {
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
-	// A restored sole voter has no cluster id to compare until it has accepted a write. It must not start serving at the
-	// address of a member of an ensemble that serves other data.
-	if m.listening && f.Imported && peer.Serving && !SameCluster(ImportedClusterID, peer.ClusterID) && slices.Contains(peer.Members, self.Address) {
-		verdict = SplitBrainLost
-	}
 	if slices.Contains(f.Config.AllServers(), peer.Server) {
 		m.mismatched[peer.Server] = verdict == StandaloneDataMismatch
 		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
@@ -141,13 +141,13 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address
 	// for a newer member with another id.
 	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
-	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == ConfigSuperseded) {
+	if trusted && peer.Serving && unlisted && verdict != DuplicateProcess && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == ConfigSuperseded) {
 		if m.uptime >= m.excludedUntil {
 			m.excludedSince = m.uptime
 		}
 		m.excludedUntil = m.uptime + conflictTimeout
 	}
-	if verdict >= SplitBrainWon && trusted { // probe the peer's whole group, which may not know of this server
+	if verdict >= SplitBrain && trusted { // probe the peer's whole group, which may not know of this server
 		for _, address := range peer.Members {
 			if _, known := m.suspects[address]; known || len(m.suspects) < maxAddresses {
 				m.suspects[address] = m.uptime + conflictTimeout
@@ -157,10 +157,10 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	switch verdict {
 	case ConfigSuperseded:
 		return m.supersede(peer)
-	case SplitBrainWon:
+	case SplitBrain:
 		return m.reportSplitBrain(peer)
-	case SplitBrainLost:
-		return m.Fence(Fence{Self: self, Winner: &peer})
+	case MustYield:
+		return m.Fence(Fence{Self: self, Peer: &peer})
 	}
 	return nil
 }
@@ -176,7 +176,8 @@ func (m *Machine) excluded() bool {
 // before the link to the peer is up, or the peer could follow this server.
 func (m *Machine) supersede(peer peermsg.SplitBrainInfo) []Effect {
 	known := m.superseded != nil
-	switch m.superseded = &peer; {
+	m.superseded = &peer
+	switch {
 	case m.leader == m.o.Self:
 		return []Effect{ResignLeadership{}, StopRole{}}
 	case known || !m.looking || m.halted:
@@ -188,6 +189,9 @@ func (m *Machine) supersede(peer peermsg.SplitBrainInfo) []Effect {
 
 // reportSplitBrain reports a split brain when it begins, and when the other group's state changes.
 func (m *Machine) reportSplitBrain(peer peermsg.SplitBrainInfo) []Effect {
+	if m.fence != nil { // the fence is the report
+		return nil
+	}
 	m.conflictUntil = m.uptime + conflictTimeout
 	if was := m.conflict; was != nil && (was.Address != peer.Address || was.Fenced == peer.Fenced && was.Serving == peer.Serving) {
 		return nil

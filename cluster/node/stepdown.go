@@ -40,7 +40,8 @@ func (m *Machine) ResumeCandidacy() []Effect {
 // Shutdown ends the leader or follower role gracefully, so that another server can take over, and then stops this
 // server.
 func (m *Machine) Shutdown() []Effect {
-	if m.shuttingDown = true; m.hasRole() {
+	m.shuttingDown = true
+	if m.hasRole() {
 		return []Effect{StopRole{Handover: true}}
 	}
 	return m.leave(nil)

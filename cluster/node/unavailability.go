@@ -30,7 +30,8 @@ const (
 	StandaloneDataRejected                         // the leader does not accept this server's standalone data
 	StaleConfig                                    // another member has a later configuration
 	JoinOnly                                       // this server is empty, and must not bootstrap
-	Fenced                                         // this server has lost a split brain
+	Fenced                                         // this server has yielded to another ensemble
+	DuplicateID                                    // another process runs with this server's id
 )
 
 // maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
@@ -45,7 +46,7 @@ type Diagnosis struct {
 	MissingFormerVoters      []wire.ServerID // for FormerQuorumLost: the absent previous voters
 	Leader                   wire.ServerID
 	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers and StandaloneDataRejected
-	Address                  string        // address of the member with the later configuration, for StaleConfig
+	Address                  string        // address of the member with the later configuration, for StaleConfig, or of the other process, for DuplicateID
 }
 
 // Diagnose returns why this server is unavailable. p is its log position and configuration.
@@ -59,7 +60,8 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	for _, id := range servers.AllVoters() {
 		switch n := m.peers[id]; {
 		case id != m.o.Self && n == nil:
-			if d.Unreachable = append(d.Unreachable, id); m.mismatched[id] {
+			d.Unreachable = append(d.Unreachable, id)
+			if m.mismatched[id] {
 				d.UnavailableCause, d.Peer = StandaloneDataDiffers, id
 			}
 		case id == m.o.Self && p.LostLog, id != m.o.Self && n.LostLog:
@@ -70,6 +72,8 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	}
 	quorum, settled := servers.Quorum(), servers.WithoutFormerConfigs().Quorum()
 	switch {
+	case m.fence != nil && m.fence.Duplicate, m.fence == nil && m.claimedAddress() != "":
+		d.UnavailableCause, d.Address = DuplicateID, m.claimedAddress()
 	case m.fence != nil:
 		d.UnavailableCause = Fenced
 	case m.halted:
@@ -120,7 +124,7 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.UnavailableCause = LeaderUnreachable
 	case m.superseded != nil:
 		d.UnavailableCause, d.Address = StaleConfig, m.superseded.Address
-	case m.listening:
+	case m.listening || m.withholdsVote():
 		d.UnavailableCause = ProbingForEnsemble
 	case m.joinsOnly():
 		d.UnavailableCause = JoinOnly

@@ -8,21 +8,24 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// SplitBrainInfo describes a member's log history and state, for split brain detection. From each other's SplitBrainInfo, two servers
-// reach the same verdict on whether they belong to one ensemble and, if not, which of them is fenced: see package node.
+// SplitBrainInfo describes a member's log history and state, for split brain detection. It tells
+// a peer whether the two belong to one ensemble: see package node.
 //
 // It is sent as JSON in a NodeInfo and in a Hello, so that later versions can add fields. Releases of cluster version 6
 // and before ignore it.
 type SplitBrainInfo struct {
 	Server    wire.ServerID `json:"server"`
+	ProcessID uint64        `json:"process,omitempty"` // random id of the member's process
 	Address   string        `json:"address"`           // the member's quorum address
 	ClusterID string        `json:"cluster,omitempty"` // the cluster id; "" until it is final
 
 	// Invariant: AppliedZxid is committed in the leader history that this message carries.
-	AppliedZxid  wire.Zxid    `json:"applied"`
-	LastZxid     wire.Zxid    `json:"last"` // the last record in the log
-	EpochHistory EpochHistory `json:"history,omitempty"`
-	Znodes       int64        `json:"znodes"` // number of znodes that clients have created
+	AppliedZxid     wire.Zxid    `json:"applied"`
+	LastZxid        wire.Zxid    `json:"last"` // the last record in the log
+	EpochHistory    EpochHistory `json:"history,omitempty"`
+	Znodes          int64        `json:"znodes"`             // number of znodes that clients have created
+	HasClientWrites bool         `json:"written,omitempty"`  // a client has changed the tree, even if no znode is left
+	Restored        bool         `json:"restored,omitempty"` // the data descend from a backup that was restored on this member
 
 	ConfigVersion    wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
 	Voters           int       `json:"voters"`
@@ -30,13 +33,40 @@ type SplitBrainInfo struct {
 	ConnectedMembers []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is connected to
 	Seeds            []string  `json:"seeds,omitempty"`   // the member's discovery addresses
 
-	Serving     bool `json:"serving,omitempty"` // the member serves clients as part of a quorum
-	Leading     bool `json:"leading,omitempty"` // the member is the leader of that quorum
-	IsSoleVoter bool `json:"alone,omitempty"`   // the member's own vote is a quorum
-	Fenced      bool `json:"fenced,omitempty"`  // the member has stopped serving, because it was on the losing side of a split brain
+	// CommittedAddresses has each member's address in the committed configuration. In a static ensemble it is "".
+	CommittedAddresses map[wire.ServerID]string `json:"committed,omitempty"`
+	// LinkedProcesses has the process at the other end of each link to a member.
+	LinkedProcesses map[wire.ServerID]LinkedProcess `json:"processes,omitempty"`
+
+	// Release 0.2.0 fences itself in favor of a peer that sets "serving" or "alone". Later releases use other keys, so
+	// that they cannot stop an ensemble of that release.
+	Serving     bool `json:"quorum,omitempty"`    // the member serves clients as part of a quorum
+	Leading     bool `json:"leading,omitempty"`   // the member is the leader of that quorum
+	IsSoleVoter bool `json:"sole,omitempty"`      // the member's own vote is a quorum
+	Fenced      bool `json:"fenced,omitempty"`    // the member has stopped serving, until an operator intervenes
+	Duplicate   bool `json:"duplicate,omitempty"` // this process is fenced, because another one has its id
 
 	// StandaloneLog identifies the member's log if all of its records were written while the server ran standalone.
 	StandaloneLog LogFingerprint `json:"standalone,omitzero"`
+}
+
+// LinkedProcess identifies the process at the other end of a link.
+type LinkedProcess struct {
+	ProcessID uint64 `json:"process"`
+	Address   string `json:"address"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It also reads the keys of release 0.2.0.
+func (l *SplitBrainInfo) UnmarshalJSON(b []byte) error {
+	type plain SplitBrainInfo
+	all := struct {
+		*plain
+		LegacyServing     bool `json:"serving"`
+		LegacyIsSoleVoter bool `json:"alone"`
+	}{plain: (*plain)(l)}
+	err := json.Unmarshal(b, &all)
+	l.Serving, l.IsSoleVoter = l.Serving || all.LegacyServing, l.IsSoleVoter || all.LegacyIsSoleVoter
+	return err
 }
 
 // LogFingerprint has hashes of the first and the last record of a log. A hash is 0 if that record was trimmed.

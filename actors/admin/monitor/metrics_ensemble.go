@@ -21,8 +21,9 @@ var ensembleMetrics = []Metric{
 	gauge("split_brain", "1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
 		return number(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
 	}),
-	gauge("fenced", "1 if this server is fenced after a split brain, and is unavailable until an operator intervenes, otherwise 0", func(s *Sample) any {
-		return number(isSplitBrain(s.Metrics.UnavailableReason()))
+	gauge("fenced", "1 if this server is fenced, because it has yielded to another ensemble or to another process with its id, otherwise 0", func(s *Sample) any {
+		why := s.Metrics.UnavailableReason()
+		return number(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
 	}),
 	in(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
 	in([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),

@@ -91,7 +91,12 @@ func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 	another := l.up && (g.in != l.in || g.hello.Nonce != l.theirs.Nonce)
 	switch {
 	case another && g.hello.ProcessID != l.theirs.ProcessID:
-		l.challenge(g)
+		// A server of another ensemble is refused for that reason, and never takes the place of a silent member.
+		if err := l.checkHello(&g.hello); err != nil {
+			l.refuse(g, err)
+		} else {
+			l.challenge(g)
+		}
 		return
 	case another:
 		l.fail(c, errors.New("the peer has started a new handshake"))

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -101,7 +102,7 @@ func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
 	}
 	for _, id := range unreachable {
 		if p.unconnectedWithData[id] {
-			return reason.PeerHasData.New(id)
+			return reason.PeerHasData.New(fmt.Sprint("server ", id))
 		}
 	}
 	if len(unreachable) == 0 {

@@ -59,7 +59,7 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 		})
 	})
 	s.SendToActor(&linkDown{peer: 3, losses: new(atomic.Int32)})
-	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format(3) {
+	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format("server 3") {
 		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
 }

@@ -54,6 +54,8 @@ type Ensemble interface {
 	Probe(ctx context.Context, address string, own peermsg.SplitBrainInfo) *peermsg.SplitBrainInfo
 	// OnProbe sets the handler that answers other servers' split-brain probes. nil removes the handler.
 	OnProbe(func(link.DiscoveryCaller) peermsg.SplitBrainInfo)
+	// WithdrawFromDiscovery stops presenting this process as a member, so that no peer takes its address for the member's.
+	WithdrawFromDiscovery()
 	// Discover resolves ensemble.servers to addresses. It returns none if the lookup fails, and may block for seconds.
 	Discover(context.Context) []string
 }

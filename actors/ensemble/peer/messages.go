@@ -33,6 +33,8 @@ type (
 	// linkUp says that the link to another server is connected.
 	linkUp struct {
 		peer           wire.ServerID
+		processID      uint64
+		leads          bool  // the other server led the ensemble during the handshake
 		clusterVersion uint8 // the highest cluster version that the other server supports
 		checksACLs     bool  // the other server is configured to check ACLs
 	}

@@ -108,6 +108,13 @@ func (h host) Discover() {
 	go func() { root.Send(self, &discovered{h.o.Ensemble.Discover(context.Background())}) }()
 }
 
+// DropLinks implements node.Host.
+func (h host) DropLinks() {
+	for _, l := range h.links {
+		h.c.Send(l, &link.Disconnect{Reason: "another process has this server's id"})
+	}
+}
+
 // CloseLinksAndStop implements node.Host.
 func (h host) CloseLinksAndStop() {
 	for _, l := range h.links {
@@ -127,10 +134,15 @@ func (h host) ReportUnresolvedDigestMismatch(why string) {
 // ReportFenced implements node.Host.
 func (h host) ReportFenced(f node.ReportFenced) {
 	why := health.Reason{Code: reason.Fenced.Code(), Text: f.Reason}
-	if f.Winner != nil {
-		why = reason.Fenced.New(describe(*f.Winner), describeData(f.Self))
+	message := "split brain: this server has stopped serving"
+	switch {
+	case f.Duplicate:
+		why, message = h.duplicateReason(f.Peer.Address), "another process has this server's id, so this server does not vote or serve"
+		h.o.Ensemble.WithdrawFromDiscovery()
+	case f.Peer != nil:
+		why = reason.Fenced.New(describe(*f.Peer), describeData(f.Self))
 	}
-	h.o.Logger.Error().Str("code", reason.Fenced.Code()).Str("why", why.Text).Msg("split brain: this server has stopped serving")
+	h.o.Logger.Error().Str("code", why.Code).Str("why", why.Text).Msg(message)
 	h.c.Send(h.c.Parent(), &Unavailable{Why: why})
 }
 

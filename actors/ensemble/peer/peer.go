@@ -187,7 +187,10 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	o.OnUp = func(_ actor.Context, h peermsg.Hello) {
 		clusterVersion.Store(uint32(h.ClusterVersions.High))
 		hello.Store(&h)
-		tell(&linkUp{id, h.ClusterVersions.High, config.PeerEnforcesACLs(h.SharedSettings)})
+		tell(&linkUp{
+			peer: id, processID: h.ProcessID, leads: h.SplitBrainInfo != nil && h.SplitBrainInfo.Leading,
+			clusterVersion: h.ClusterVersions.High, checksACLs: config.PeerEnforcesACLs(h.SharedSettings),
+		})
 	}
 	losses := new(atomic.Int32)
 	o.OnDown = func(actor.Context, error) { tell(p.notifyLinkDown(root, id, losses)) }
@@ -267,8 +270,7 @@ func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
 
 func (p *Peer) onUp(c actor.Context, m *linkUp) {
 	p.reachable[m.peer], p.clusterVersions[m.peer] = true, m.clusterVersion
-	p.node.PeerConnected(m.peer)
-	p.perform(c, nil)
+	p.perform(c, p.node.PeerConnected(m.peer, m.processID, m.leads))
 	delete(p.unconnectedWithData, m.peer)
 	delete(p.standaloneMembers, m.peer)
 	p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})

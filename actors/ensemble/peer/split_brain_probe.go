@@ -56,6 +56,8 @@ func (p *Peer) withLineage(o *link.Options) {
 		switch verdict := node.CompareLineage(p.lineage(), *h.SplitBrainInfo); {
 		case verdict == node.StandaloneDataMismatch:
 			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
+		case verdict == node.DuplicateProcess:
+			return errors.New("one of the two servers is a duplicate of a running member; run 'troupe status' on both servers")
 		case verdict.ForbidsConnection():
 			return errors.New("split brain: this server and its peer have different histories; run 'troupe status' on both servers")
 		}
@@ -77,6 +79,11 @@ func describe(l peermsg.SplitBrainInfo) string {
 
 func describeData(l peermsg.SplitBrainInfo) string {
 	return fmt.Sprintf("voters: %d, znodes: %d, zxid: %v", l.Voters, l.Znodes, l.AppliedZxid)
+}
+
+// duplicateReason says that the process at address has this server's id.
+func (p *Peer) duplicateReason(address string) health.Reason {
+	return reason.DuplicateID.New(p.o.Self, fmt.Sprintf("%.255q", address))
 }
 
 // explain converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
@@ -111,6 +118,8 @@ func (p *Peer) explain(d node.Diagnosis) health.Reason {
 		return cmp.Or(diverged, p.reasonWithDetails(reason.LeaderUnreachable, d.Leader))
 	case node.StaleConfig:
 		return cmp.Or(diverged, reason.ConfigSuperseded.New(fmt.Sprintf("%.255q", d.Address)))
+	case node.DuplicateID:
+		return p.duplicateReason(d.Address)
 	case node.ProbingForEnsemble:
 		return reason.ProbingForEnsemble.New()
 	case node.JoinOnly:

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -56,8 +57,8 @@ func (p *Peer) onAnswered(m *standaloneChecked) {
 		p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
 	case m.alone && time.Since(logged) >= standaloneLogInterval:
 		p.standaloneMembers[m.peer] = time.Now()
-		what := reason.StandaloneMember.New(m.peer)
+		what := reason.SplitBrain.New(fmt.Sprintf("server %d, which runs standalone", m.peer))
 		p.o.Ensemble.SetPeerWarning(m.peer, what)
-		p.o.Logger.Warn().Str("code", reason.StandaloneMember.Code()).Int64("peer", int64(m.peer)).Msg(what.Text)
+		p.o.Logger.Warn().Str("code", what.Code).Int64("peer", int64(m.peer)).Msg(what.Text)
 	}
 }

@@ -68,8 +68,8 @@ const (
 	// AwaitingVoter says that all reachable servers are empty, and that the bootstrap waits for unreachable voters that
 	// may have data. The format argument lists their ids.
 	AwaitingVoter
-	// PeerHasData says that another server has, or may have, data, but runs standalone or with a different membership.
-	// The format argument is its id.
+	// PeerHasData says that another server has, or may have, data, but runs standalone or is in no ensemble yet. The
+	// argument names it.
 	PeerHasData
 	// OnlyObserverHasData says that an observer has data but no voter does. The format argument identifies the
 	// observer.
@@ -77,9 +77,6 @@ const (
 	// BootstrappedWithoutVoters warns that the ensemble bootstrapped empty while a voter that may have data was
 	// unreachable. The format argument is that voter's id. This server still serves clients.
 	BootstrappedWithoutVoters
-	// StandaloneMember warns that another member runs as a standalone server (split brain). This server still serves
-	// clients.
-	StandaloneMember
 	// ClusterIDMismatch says that two servers have data from different ensembles. The arguments name each server and
 	// describe its data. A server that is serving comes first.
 	ClusterIDMismatch
@@ -104,9 +101,6 @@ const (
 	EnsembleSizeMismatch
 	// Bootstrapping says that all servers have answered, and are about to bootstrap.
 	Bootstrapping
-	// StandalonePeerHasData says that a discovered server has standalone data and is not in an ensemble yet. The format
-	// argument is its address.
-	StandalonePeerHasData
 	// MembersUnreachable says that an ensemble exists, but none of its servers answers. The argument lists their
 	// addresses.
 	MembersUnreachable
@@ -121,12 +115,14 @@ const (
 	BootstrapInterrupted
 	// MemoryPressure says that the server's memory is nearly full. The format argument is the percentage in use.
 	MemoryPressure
-	// Fenced says that this server has stopped serving because it is on the losing side of a split brain. The format
-	// arguments describe the other ensemble and this server's data.
+	// Fenced says that this server, which is unused or a stale sole voter, has yielded to another ensemble. The arguments
+	// describe that ensemble and this server's data.
 	Fenced
-	// SplitBrain warns that another ensemble with this one's history or addresses has different data. This server is
-	// not fenced. The format argument describes the other ensemble.
+	// SplitBrain warns of another ensemble with this one's history or addresses. This server still serves clients. The
+	// argument describes the other ensemble.
 	SplitBrain
+	// DuplicateID says that another process has this server's id. The arguments are the id and that process's address.
+	DuplicateID
 	// ConfigSuperseded says that another server has a committed membership that this server's log lacks. The format
 	// argument is that server's address.
 	ConfigSuperseded
@@ -151,7 +147,8 @@ const FormerlyStandalone = "this server (which ran standalone)"
 type entry struct{ code, cause, remedy string }
 
 var table = [kinds]entry{
-	NoQuorum:        {"no_quorum", "too few voters can be reached", "start the others"},
+	NoQuorum: {"no_quorum", "too few voters can be reached",
+		"run 'troupe status' on the other voters, and start any that is stopped"},
 	PeerUnresolved:  {"peer_unresolved", "server %v: host name %v does not resolve", "correct its address or the DNS record"},
 	PeerDown:        {"peer_down", "server %v: connection refused at %v", "start it, or correct its address"},
 	PeerTimeout:     {"peer_unreachable", "server %v: %v does not answer", "check that its machine is running, and that no firewall blocks the connection"},
@@ -162,8 +159,8 @@ var table = [kinds]entry{
 			"moving the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place and restarting it"},
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
-		"the empty voters may have lost acknowledged writes, so start the other voters. " +
-			"If their data is permanently lost, set trustEmptyServers=true on the empty servers for one start"},
+		"the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. If the data of the " +
+			"empty voters is permanently lost, set trustEmptyServers=true on them for one start"},
 	FormerQuorumLost: {"membership_mismatch", "the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
 		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time. " +
 			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
@@ -175,7 +172,7 @@ var table = [kinds]entry{
 		"it discards these writes and copies the ensemble's data. A copy of its old data is kept in its dataDir as troupe.before-*. " +
 			"To revert to that copy, see Diverged logs in 'troupe help recovery'"},
 	DivergedWithoutQuorum: {"log_diverged", "this server and another voter have committed different writes, and there is no quorum without both of them",
-		"start the other voters, or see Diverged logs in 'troupe help recovery'"},
+		"start any voter that is stopped, or see Diverged logs in 'troupe help recovery'"},
 	DigestMismatch: {"digest_mismatch", "digest mismatch: %v; nothing is deleted",
 		"decide which servers have the correct data, and stop all servers. " +
 			"On each server with wrong data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, " +
@@ -190,17 +187,15 @@ var table = [kinds]entry{
 			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
 	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and server %v, which may have data, is unreachable",
 		"start that server, or the ensemble will bootstrap without it when initLimit expires"},
-	PeerHasData: {"peer_has_data", "server %v may have data, but runs standalone or with a different membership",
-		"restart it with the membership configuration of this server"},
+	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
+		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +
+			"'troupe help self-managed'"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy", "see Only an observer has data in 'troupe help recovery'"},
 	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
 		"start that server. If it has data, nothing is deleted, and both sides report the conflict"},
-	StandaloneMember: {"split_brain", "split brain: server %v runs standalone, so its clients do not see this ensemble's data",
-		"stop it, and start it with the membership configuration of this server"},
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
-		"decide which ensemble to keep. Stop all servers of the other ensemble, " +
-			"move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, and start them. " +
-			"If you discard the first of the two ensembles in this message, also set trustEmptyServers=true on its servers for one start"},
+		"stop the side that should not run, or correct the address that leads from one side to the other. To make one side join the " +
+			"other, see Split brain in 'troupe help self-managed'"},
 	Starting:          {"starting", "this server does not serve clients yet", ""},
 	Restarting:        {"restarting", "this server is restarting after a failure: %v", ""},
 	ApplyLag:          {"apply_lag", "the data tree is stuck at zxid %v: later log entries have not been applied for %v", ""},
@@ -212,30 +207,31 @@ var table = [kinds]entry{
 	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
-	StandalonePeerHasData: {"peer_has_data", "%v has data from running standalone, and has not joined an ensemble yet",
-		"start it with the same ensemble.servers. If this server has data too, only one copy can be kept: on the server whose data you discard, " +
-			"move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and restart that server"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
 		"start them, or add their addresses to ensemble.servers. This server will not bootstrap a new ensemble. " +
 			"If all members are permanently lost, see All members are lost in 'troupe help self-managed'"},
 	Leaderless: {"no_quorum", "%v belongs to an ensemble that has no leader",
-		"start that ensemble's other members. If their data is permanently lost, set trustEmptyServers=true on this server for one start"},
+		"run 'troupe status' on that server, which says what is missing. If a majority has permanently lost its data, set " +
+			"trustEmptyServers=true on this server for one start"},
 	JoinPending: {"join_pending", "the leader at %v has not admitted this server yet: %v", ""},
 	BootstrapInterrupted: {"bootstrap_interrupted", "the bootstrap was interrupted, and most of the servers that took part in it are missing",
 		"start them with their original disks. If the disks are permanently lost, set trustEmptyServers=true on this server for one start"},
 	MemoryPressure: {"memory_pressure", "this server is using %v percent of its memory",
 		"give it more memory, or delete znodes: writes that add data are rejected unless a quorum has free memory"},
-	Fenced: {"split_brain", "split brain: this server is fenced, because another ensemble with the same history or addresses is accepting writes (%v). This server's data is kept (%v)",
-		"to join the other ensemble, stop this server, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, " +
-			"and start it with that ensemble's configuration. To keep this server's data instead, see Split brain in 'troupe help self-managed'"},
-	SplitBrain: {"split_brain", "split brain: another ensemble with the same history or addresses has different data (%v)",
-		"to keep the ensemble that is serving with a quorum, stop the other ensemble's servers, " +
-			"move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, " +
-			"and start them with the serving ensemble's configuration. To keep their data instead, " +
-			"see Split brain in 'troupe help self-managed'"},
+	Fenced: {"split_brain", "split brain: this server is fenced, because it is unused or out of date, and has found another ensemble (%v). This server's " +
+		"data is kept (%v)",
+		"if it does not belong to that ensemble, correct the addresses or stop that ensemble, and restart this server. To join that " +
+			"ensemble instead, see Split brain in 'troupe help self-managed'"},
+	SplitBrain: {"split_brain", "split brain: another ensemble shares this one's history or addresses (%v), and its clients see different data",
+		"stop the side that should not run, or correct the address that leads from one side to the other. Keep the data of both sides, " +
+			"and see Split brain in 'troupe help self-managed'"},
+	DuplicateID: {"duplicate_id", "another process runs as server %v, at %v, so this server does not vote",
+		"stop this server if it was started from a copy of that server's disk. If the other process is the copy, stop that one, and " +
+			"restart this server"},
 	ConfigSuperseded: {"stale_membership", "this server's data is out of date: %v has a newer membership configuration",
-		"start the other members, so that this server can catch up with their leader. If they are permanently lost, restart this server. " +
-			"If this server is the ensemble's only voter, see A majority has lost its disks in 'troupe help self-managed'"},
+		"start any member that is stopped, so that this server can catch up with a leader. If the other members are permanently lost, " +
+			"or are copies that should not run, stop them and restart this server. If this server is the ensemble's only voter, see A " +
+			"majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
 	StartAsFollower: {"join_only", "this server has no data and is configured to start as a follower, so it does not bootstrap an ensemble",
 		"add it to the running ensemble. To bootstrap a new ensemble instead, remove startAsFollower (start_as_follower) on one server"},

@@ -186,7 +186,7 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 	case bootstrap.AwaitingProbes:
 		return reason.ProbingForEnsemble.New()
 	case bootstrap.PeerHasData:
-		return reason.StandalonePeerHasData.New(who)
+		return reason.PeerHasData.New(who)
 	case bootstrap.MembersUnreachable:
 		return reason.MembersUnreachable.New(cmp.Or(who, "discovery finds none"))
 	case bootstrap.Leaderless:

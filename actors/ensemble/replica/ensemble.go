@@ -40,6 +40,7 @@ type ensemble struct {
 	memberState                          // stored id and membership; only for self-managed servers
 	origin                 atomic.Uint64 // last zxid of the imported data; 0 if nothing was imported
 	restored               restored
+	withdrawn              atomic.Bool // another process has this server's id
 }
 
 // newEnsemble returns the ensemble, with the membership from the tree if it has one.
@@ -183,6 +184,10 @@ func (e *ensemble) check(h peermsg.Hello) error {
 	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.includes}
 	own.Hello.StoredData.ClusterID = e.m.Log.ClusterID()
 	verdict, err := handshake.CheckData(own, h)
+	// While the member with that id is linked, the Hello is from another process, and says nothing about the member.
+	if e.r.o.Network.PeerHello(h.Server) != nil {
+		return err
+	}
 	switch verdict {
 	case handshake.Accepted:
 		e.compareSettings(h)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -14,6 +15,7 @@ import (
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/data/tree/znode"
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/link"
@@ -118,20 +120,21 @@ type Options struct {
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
 type Replica struct {
-	o           Options
-	disk        *recovery.Files // nil while no files are open
-	busy        *sync.WaitGroup // goroutines that use the disk, which must end before the files close
-	children    map[string]bool // ids of the children that have not terminated
-	starts      []time.Time     // times of the recent restarts, to detect a crash loop
-	booting     bool            // recovery from disk is in progress
-	ending      bool            // the child actors are stopping, and the files are not closed yet
-	closing     bool            // the replica is shutting down, and will not restart
-	replace     func() error    // installs a snapshot received from the leader; nil if there is none
-	tree        *actor.PID
-	peer        *actor.PID
-	failure     error     // the error that has stopped the child actors
-	servers     *ensemble // nil for a standalone server
-	cancelStart func()    // cancels the recovery
+	o               Options
+	disk            *recovery.Files // nil while no files are open
+	busy            *sync.WaitGroup // goroutines that use the disk, which must end before the files close
+	children        map[string]bool // ids of the children that have not terminated
+	starts          []time.Time     // times of the recent restarts, to detect a crash loop
+	booting         bool            // recovery from disk is in progress
+	ending          bool            // the child actors are stopping, and the files are not closed yet
+	closing         bool            // the replica is shutting down, and will not restart
+	replace         func() error    // installs a snapshot received from the leader; nil if there is none
+	tree            *actor.PID
+	peer            *actor.PID
+	failure         error       // the error that has stopped the child actors
+	servers         *ensemble   // nil for a standalone server
+	cancelStart     func()      // cancels the recovery
+	hasClientWrites atomic.Bool // a client has changed the tree
 	oldEnsemble
 }
 
@@ -250,7 +253,7 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 		r.end(c)
 		return
 	}
-	r.o.Metrics.Znodes.Store(int64(m.r.Tree.Counts().Nodes))
+	r.observeTree(m.r.Tree)
 	// Read the tree now, because only the tree actor may access it once that is spawned.
 	r.o.Metrics.ObserveApplied(m.r.Tree.AppliedZxid(), 0)
 	r.o.Metrics.Disk.ObserveRecovery(m.r.Took, m.r.ReplayTook, m.r.Replayed)
@@ -284,8 +287,17 @@ func (r *Replica) spawn(c actor.Context, m *recovery.Data) {
 // onAppliedFunc returns the function that the tree's actor calls after it has applied records.
 func (r *Replica) onAppliedFunc(m *recovery.Data) func(wire.Zxid, int) {
 	return func(last wire.Zxid, records int) {
-		r.o.Metrics.Znodes.Store(int64(m.Tree.Counts().Nodes))
+		r.observeTree(m.Tree)
 		r.o.Metrics.ObserveApplied(last, records)
+	}
+}
+
+// observeTree publishes the size of the tree, and whether a client has ever changed it.
+func (r *Replica) observeTree(t *znode.Tree) {
+	r.o.Metrics.Znodes.Store(int64(t.Counts().Nodes))
+	if !r.hasClientWrites.Load() {
+		root, _ := t.Lookup("/")
+		r.hasClientWrites.Store(root.Pzxid != 0 || root.Mzxid != 0)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -20,7 +21,7 @@ func (r *Replica) nodeOptions() node.Options {
 	if r.servers == nil {
 		return node.Options{}
 	}
-	return node.Options{ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
+	return node.Options{ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
 		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower}
 }
 
@@ -35,6 +36,13 @@ func (e *ensemble) LocalState() node.LocalState {
 	// With a static membership, an edit of zoo.cfg may also require a quorum of the former voters.
 	if f.ConfigVersion == 0 {
 		f.Config.Former = e.m.StaticQuorum.Former
+	}
+	f.HasClientWrites, f.Restored = e.r.hasClientWrites.Load(), e.restored.point.ID != ""
+	if cfg.Gather.Enabled() {
+		f.CommittedAddresses = make(map[wire.ServerID]string)
+		for _, s := range list.Servers {
+			f.CommittedAddresses[s.ID] = membership.QuorumAddress(s.FirstQuorumAddress())
+		}
 	}
 	for _, s := range list.Servers {
 		f.Addresses[s.ID] = e.addressOf(s)
@@ -54,8 +62,14 @@ func (e *ensemble) Probe(ctx context.Context, address string, own peermsg.SplitB
 	if err != nil { // not logged here, because the link to that server reports why it is unreachable
 		return nil
 	}
+	if answer.SplitBrainInfo != nil {
+		answer.SplitBrainInfo.ProcessID = answer.ProcessID // release 0.2.0 sends it only here
+	}
 	return answer.SplitBrainInfo
 }
+
+// WithdrawFromDiscovery implements peer.Ensemble.
+func (e *ensemble) WithdrawFromDiscovery() { e.withdrawn.Store(true) }
 
 // OnProbe implements peer.Ensemble.
 func (e *ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.SplitBrainInfo) {

@@ -23,7 +23,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: Split brain, {{ $labels.instance }} knows of a second ensemble with different data
-      description: Run 'troupe status' on each server to find the fenced side, and save its data. See Split brain in 'troupe help self-managed'.
+      description: Run 'troupe status' on each server, and stop the side that should not run. See Split brain in 'troupe help self-managed'.
   - alert: ZooKeeperServerDown
     expr: up{job="zookeeper"} == 0
     for: 5m

@@ -1,0 +1,127 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"troupe/wire"
+)
+
+// This file has the operator's mistakes that leave copies of disks, or retired machines, running beside the ensemble.
+
+// clone starts a copy of a server's disk and configuration at another address.
+func (w *world) clone(n *node, d disk) *node {
+	c := w.spare()
+	if c == nil {
+		return nil
+	}
+	w.configure(c)
+	c.id, c.isClone = n.id, true
+	c.install(d)
+	c.boot()
+	return c
+}
+
+// cloneServer starts an old copy of n's disk.
+func (w *world) cloneServer(n *node) *node {
+	c := w.clone(n, pick(w, w.snapshots[n]))
+	if c != nil {
+		w.watchOriginal(n, c)
+	}
+	return c
+}
+
+// watchOriginal protects a member that goes on serving while its copy starts: that copy must never displace it.
+func (w *world) watchOriginal(original, c *node) {
+	inc, cloneInc, faults := original.inc, c.inc, w.result.Faults
+	w.after(2*time.Second, func() {
+		undisturbed := original.inc == inc && c.inc == cloneInc && w.result.Faults == faults && !w.separated && !w.damaged[original]
+		if undisturbed && original.serving && original.id == c.id && original.disk.ensemble == c.disk.ensemble {
+			c.startedBesideOriginal = true
+		}
+	})
+}
+
+// checkDuplicate is called when n fences itself in favor of another process with its id.
+func (w *world) checkDuplicate(n, other *node) {
+	if other != nil && other.startedBesideOriginal && !n.isClone {
+		w.fail(LiveMemberKeepsItsID, "%s is displaced by a copy that was started while it served: %s", n.address(), w.describeAll())
+	}
+}
+
+// cloneMajority starts current copies of two servers' disks, configured to find each other, as a restore drill does.
+func (w *world) cloneMajority(first int, partitioned bool) {
+	var clones []*node
+	for i := range 2 {
+		if n := w.nodes[(first+i)%w.plan.Servers]; n.member() {
+			if c := w.clone(n, n.disk.copied()); c != nil {
+				clones = append(clones, c)
+			}
+		}
+	}
+	for _, c := range clones {
+		w.stop(c)
+		c.seeds = nil
+		for _, o := range clones {
+			c.seeds, c.listedAt = append(c.seeds, o.address()), withAddress(c.listedAt, o.id, o.address())
+		}
+		// Static clones have no address of their originals, so nothing can keep them from serving.
+		w.separated = w.separated || !c.managed || partitioned
+		c.boot()
+	}
+	if !partitioned {
+		return
+	}
+	w.healed = max(w.healed, w.now+partitionTime)
+	for _, p := range w.pairs {
+		if slices.Contains(clones, p.n[0]) != slices.Contains(clones, p.n[1]) {
+			p.block(0, partitionTime, 0)
+			p.block(1, partitionTime, 0)
+		}
+	}
+}
+
+// retireMachines moves the two servers after survivor to new machines, on which a backup is about to be restored. The
+// old machines are powered on again later, with their disks, addresses and configuration.
+func (w *world) retireMachines(survivor int) {
+	seeds, lines := w.dnsRecords, w.listedAt
+	for i := 1; i <= 2; i++ {
+		n, old := w.nodes[(survivor+i)%w.plan.Servers], w.spare()
+		if old == nil || !n.member() {
+			continue
+		}
+		w.configure(old)
+		old.id, old.isClone, old.host, old.tree = n.id, true, n.host, n.tree
+		old.install(n.disk.copied())
+		host := w.newHosts(1)
+		w.readdress([]*node{n}, host)
+		n.host = host[0]
+		old.seeds, old.listedAt = seeds, lines
+		w.listedAt = withAddress(w.listedAt, wire.ServerID(n.slot), n.address())
+		w.after(partitionTime, func() {
+			if !old.discarded {
+				old.boot()
+			}
+		})
+	}
+	for _, n := range w.servers() {
+		n.listedAt = w.listedAt
+	}
+	w.healed, w.separated = max(w.healed, w.now+partitionTime), true
+}
+
+// restartInTurn restarts the servers one at a time, starting with the server at index first.
+func (w *world) restartInTurn(first int) {
+	const downtime, uptime = 2500 * time.Millisecond, 1500 * time.Millisecond
+	const rounds = 4
+	for i := range rounds {
+		n := w.nodes[(first+i)%w.plan.Servers]
+		w.after(time.Duration(i)*(downtime+uptime), func() {
+			if n.alive && !n.standalone {
+				w.stop(n)
+				w.after(downtime, n.boot)
+			}
+		})
+	}
+	w.healed = max(w.healed, w.now+rounds*(downtime+uptime))
+}

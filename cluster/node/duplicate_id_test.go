@@ -1,0 +1,127 @@
+package node
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+const ownProcess, otherProcess = 100, 200
+
+// startedMember is a member of three voters that has just started, and flushed its log.
+type startedMember struct {
+	*Machine
+	state LocalState
+}
+
+func startMember(selfManaged bool) startedMember {
+	f := facts(1, 2, self)
+	f.StoredClusterID, f.LogIntact, f.CurrentEpoch, f.AppliedZxid, f.LastZxid = "e", true, 1, z(1, 50), z(1, 50)
+	f.History = grownLineage().EpochHistory
+	if selfManaged {
+		f.CommittedAddresses = map[wire.ServerID]string{self: "committed", 1: "a", 2: "b"}
+	}
+	m := startedMember{New(Options{Self: self, ProcessID: ownProcess, ProbeInterval: time.Second, SelfManaged: selfManaged}), f}
+	m.Start(f)
+	return m
+}
+
+func (m startedMember) votes() bool {
+	return has[StartElection](m.OnLogFlushed(zab.DiskState{LastZxid: z(1, 50), LogIntact: true}))
+}
+
+func (m startedMember) answer(address string, peer peermsg.SplitBrainInfo) []Effect {
+	return m.OnProbeResult(m.state, address, &peer)
+}
+
+func has[E Effect](effects []Effect) bool {
+	return slices.ContainsFunc(effects, func(e Effect) bool { _, is := e.(E); return is })
+}
+
+// twinLineage describes another process with this server's id.
+func twinLineage() peermsg.SplitBrainInfo {
+	return with(grownLineage(), func(l *peermsg.SplitBrainInfo) { l.Server, l.ProcessID = self, otherProcess })
+}
+
+func linkedToTwin(l *peermsg.SplitBrainInfo) {
+	l.LinkedProcesses = map[wire.ServerID]peermsg.LinkedProcess{self: {ProcessID: otherProcess, Address: "twin"}}
+}
+
+func TestFirstVote_WaitsForTheRunningVoters(t *testing.T) {
+	for name, endWait := range map[string]func(startedMember) []Effect{
+		"one is linked, and the other is down": func(m startedMember) []Effect {
+			m.PeerConnected(1, 1, false)
+			return m.OnProbeResult(m.state, "b", nil)
+		},
+		"the leader is linked": func(m startedMember) []Effect { return m.PeerConnected(1, 1, true) },
+		"the time is up":       func(m startedMember) []Effect { return m.Tick(m.state) },
+	} {
+		m := startMember(false)
+		if m.votes() {
+			t.Fatal("the server votes before it has heard from any member")
+		}
+		if effects := endWait(m); !has[FlushLog](effects) || !m.votes() {
+			t.Errorf("%s: effects = %v, want the server to enter the election", name, effects)
+		}
+	}
+}
+
+func TestDuplicate_YieldsToTheProcessAtItsCommittedAddress(t *testing.T) {
+	m := startMember(true)
+	m.votes()
+	if effects := m.answer("committed", twinLineage()); !has[ReportFenced](effects) || !has[DropLinks](effects) || m.votes() {
+		t.Errorf("effects = %v, want the copy to be fenced and unlinked", effects)
+	}
+}
+
+func TestDuplicate_MovedMemberDoesNotYieldToAnOldCopy(t *testing.T) {
+	m := startMember(true)
+	old := with(twinLineage(), func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.LastZxid = z(1, 40), z(1, 40) })
+	if effects := m.answer("committed", old); has[ReportFenced](effects) {
+		t.Errorf("effects = %v, want no fence: the other process lacks committed records", effects)
+	}
+}
+
+func TestDuplicate_WithholdsItsVoteWhileAMemberIsLinkedToAnotherProcess(t *testing.T) {
+	m := startMember(false)
+	m.Tick(m.state)
+	m.votes()
+	if effects := m.answer("b", with(grownLineage(), linkedToTwin)); !has[ResignLeadership](effects) || m.votes() {
+		t.Fatalf("effects = %v, want the server to leave the election", effects)
+	}
+	if !slices.Contains(m.Tick(m.state), Effect(Probe{"twin"})) {
+		t.Error("the other process is not probed")
+	}
+	// The other process was this server's predecessor, which is dead.
+	m.OnProbeResult(m.state, "twin", nil)
+	if effects := m.PeerConnected(2, 2, true); !has[FlushLog](effects) || !m.votes() {
+		t.Errorf("effects = %v, want the server to enter the election", effects)
+	}
+}
+
+func TestDuplicate_IsFencedOnceTheOtherProcessAnswers(t *testing.T) {
+	m := startMember(false)
+	m.answer("b", with(grownLineage(), linkedToTwin))
+	if effects := m.answer("twin", twinLineage()); !has[ReportFenced](effects) {
+		t.Errorf("effects = %v, want a fence", effects)
+	}
+}
+
+func TestDuplicate_OtherEnsemblesAndClonesCannotSilenceAMember(t *testing.T) {
+	for name, change := range map[string]func(*peermsg.SplitBrainInfo){
+		"another ensemble":                 func(l *peermsg.SplitBrainInfo) { l.ClusterID = "other" },
+		"clones of older disks":            func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.LastZxid = z(1, 40), z(1, 40) },
+		"another member than the one here": func(l *peermsg.SplitBrainInfo) { l.Server = 1 },
+	} {
+		m := startMember(false)
+		m.Tick(m.state)
+		m.answer("b", with(grownLineage(), linkedToTwin, change))
+		if effects := m.answer("twin", with(twinLineage(), change)); has[ReportFenced](effects) || !m.votes() {
+			t.Errorf("%s: effects = %v, want the server to vote", name, effects)
+		}
+	}
+}
