@@ -51,7 +51,7 @@ func (h dataDirs) makeRoom(p generation, o Options) error {
 }
 
 func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Log, r wal.Recovery, err error) {
-	if err := metadata.Verify(h.meta(), metadata.Files[1:]); err != nil {
+	if err := metadata.Verify(h.meta(), metadata.RequiredFiles); err != nil {
 		return nil, nil, wal.Recovery{}, err
 	}
 	if l, r, err = h.openLog(p, o); err != nil {

@@ -45,5 +45,5 @@ func Scrub(dataDir string, s *snapshot.Snapshot, l *wal.Log, pace func(bytes int
 	if _, _, err := h.inUse(); err != nil {
 		return err
 	}
-	return metadata.Verify(h.meta(), metadata.Files)
+	return metadata.Verify(h.meta(), append([]metadata.File{metadata.MembershipFile}, metadata.RequiredFiles...))
 }

@@ -232,11 +232,11 @@ func TestQuarantine_LimitsKeptCopiesAndCountsRepairs(t *testing.T) {
 func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 	m := newMarked(t, true)
 	m.close()
-	require.NoError(m, errors.Join(m.open(), metadata.SetQuorumRules(m.dir, nil, []string{"1\n"})))
+	require.NoError(m, errors.Join(m.open(), metadata.SaveRestoreRecord(m.dir, nil, metadata.RestoreRecord{})))
 	mustCommit(t, m.state, &snapshot.Checkpoint{Zxid: m.records[0].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("root")})})
 	scrub := func() error { return Scrub(m.dir, m.state, m.log, func(int) error { return nil }) }
 	require.NoError(m, scrub())
-	for _, pattern := range []string{"voters", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*", "log/segment.1/*.log", "log/segment.2/*.log"} {
+	for _, pattern := range []string{"restored", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*", "log/segment.1/*.log", "log/segment.2/*.log"} {
 		file := disktest.LastFile(t, filepath.Join(m.dir, metadata.DirName), pattern)
 		intact := m.read(file)
 		for name, fault := range map[string]func([]byte) []byte{"flipped": disktest.FlipBit(func(int) int { return 12 }), "cut": func(b []byte) []byte { return b[:10] }} {

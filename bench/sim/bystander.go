@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -126,6 +127,13 @@ func (w *world) listBystander(n *node) {
 	if !n.managed {
 		w.damaged[n] = true // no other server dials it any more
 	}
+}
+
+// listsBystander reports whether a server's configuration has an address of the bystander.
+func (w *world) listsBystander(n *node) bool {
+	return slices.ContainsFunc(w.bystanders, func(b *node) bool {
+		return slices.Contains(n.seeds, b.address()) || slices.Contains(slices.Collect(maps.Values(n.listedAt)), b.address())
+	})
 }
 
 // listInBystander gives the bystander the address of n.

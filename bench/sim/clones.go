@@ -98,7 +98,7 @@ func (w *world) retireMachines(survivor int) {
 		n.host = host[0]
 		old.seeds, old.listedAt = seeds, lines
 		w.listedAt = withAddress(w.listedAt, wire.ServerID(n.slot), n.address())
-		w.after(partitionTime, func() {
+		w.after(w.randUpTo(partitionTime), func() {
 			if !old.discarded {
 				old.boot()
 			}

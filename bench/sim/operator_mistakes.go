@@ -132,7 +132,7 @@ func (w *world) restoreEnsemble(empty bool) {
 	}
 	w.restoring = w.servers()
 	leftover := func(o *node) bool {
-		return o.isClone && o.alive || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address())
+		return w.listsBystander(o) || o.isClone && o.alive || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address())
 	}
 	if slices.ContainsFunc(w.nodes, leftover) {
 		w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no member of the old ensemble

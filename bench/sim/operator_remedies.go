@@ -2,7 +2,6 @@ package sim
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -71,9 +70,8 @@ func (n *node) cause() any {
 // correctForeignAddresses restarts the servers whose configuration has an address of the bystander, without it. It reports
 // whether there were any.
 func (w *world) correctForeignAddresses() (some bool) {
-	foreign := func(address string) bool { o := w.nodeAt(address); return o != nil && o.isBystander }
 	for _, n := range w.nodes {
-		if n.alive && slices.ContainsFunc(slices.AppendSeq(slices.Clone(n.seeds), maps.Values(n.listedAt)), foreign) {
+		if n.alive && w.listsBystander(n) {
 			w.stop(n)
 			w.configure(n)
 			n.boot()
@@ -295,11 +293,18 @@ func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 	return true
 }
 
-// needsExport ends the run if this server has a stale configuration and is the sole voter of the later one. The remedy
+// needsExport ends the run if this server has a stale configuration, and only an observer has the later one. The remedy
 // is 'troupe export', which the simulator does not model.
 func (n *node) needsExport() bool {
 	for _, o := range n.w.nodes {
-		if o != n && o.member() && slices.Equal(o.servers().Voters, []wire.ServerID{n.id}) {
+		if o == n || !o.member() || o.servers().IsVoter(o.id) || !o.servers().IsVoter(n.id) {
+			continue
+		}
+		newest := o.lineage()
+		hasConfig := func(v *node) bool {
+			return v != n && v.member() && o.servers().IsVoter(v.id) && v.disk.ensemble == o.disk.ensemble && v.lineage().LastZxid >= newest.ConfigVersion
+		}
+		if !slices.ContainsFunc(n.w.nodes, hasConfig) {
 			n.w.result.UnsimulatedRepairs, n.w.finish = 1, done
 			return true
 		}

@@ -66,6 +66,10 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		} else if w.o.PlantedBug == RestoreDropsID && n.managed {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
+		// A restored sole voter does not yield to the ensemble that it replaces: the operator has created it on purpose.
+		if len(w.parseConfig(d.memberState.Config).quorum.Voters) == 1 {
+			w.separated = true
+		}
 		w.setAside = append(w.setAside, *oldDisk)
 		n.standalone = false
 		n.install(*d)

@@ -120,6 +120,13 @@ const (
 // Step returns the next action, given the results of a discovery round.
 func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 	f.info.ServerLine = r.ServerLine
+	// Servers that were restored together replace an ensemble on purpose. Its leftover members still probe their addresses,
+	// and must not keep them from bootstrapping.
+	if f.info.Restore.ID != "" && f.info.EnsembleSize > 1 {
+		r.Answers = slices.DeleteFunc(slices.Clone(r.Answers), func(a ProbeResult) bool {
+			return a.LearnedFromProbe && (a.NodeInfo == nil || a.NodeInfo.Restore.ID != f.info.Restore.ID)
+		})
+	}
 	servers := f.others(r)
 	if step := f.joinExisting(servers, !slices.ContainsFunc(r.Answers, func(a ProbeResult) bool { return a.NodeInfo == nil && !a.LearnedFromProbe })); step != nil {
 		return step

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,9 +19,39 @@ import (
 // DirName is Troupe's subdirectory of dataDir and dataLogDir.
 const DirName = "troupe"
 
-// Files lists the checksummed metadata files. persistence.Open verifies all except MembershipFile, which only a
-// self-managed server needs.
-var Files = []File{MembershipFile, QuorumRulesFile, migrationFile, unreachableFile, retiredClustersFile, RestoreRecordFile, PendingMoveFile}
+// Files lists the checksummed metadata files.
+var Files = slices.Concat([]File{MembershipFile}, RequiredFiles, advisoryFiles)
+
+// RequiredFiles are the files without which no server can use its data. A self-managed server also needs MembershipFile.
+var RequiredFiles = []File{migrationFile, RestoreRecordFile, PendingMoveFile}
+
+// advisoryFiles only guard against an operator's mistake, or keep a warning. A server is correct without them, so their
+// damage must not take it out of service: a damaged one reads as missing.
+var advisoryFiles = []File{QuorumRulesFile, unreachableFile, retiredClustersFile}
+
+// RemoveDamagedAdvisoryFiles removes the advisory files that are damaged, and returns their names.
+func RemoveDamagedAdvisoryFiles(dataDir string, files durable.FileSystem) (removed []string, err error) {
+	h := DirOf(dataDir, files)
+	for _, f := range advisoryFiles {
+		if _, err := f.Read(h); !errors.Is(err, diskerr.ErrDamaged) {
+			continue // any other error is reported by the file's reader
+		}
+		if err := h.files.RemoveAll(filepath.Join(h.data, f.Name)); err != nil {
+			return removed, err
+		}
+		removed = append(removed, f.Name)
+	}
+	return removed, nil
+}
+
+// readAdvisory is like Read, but returns "" for a damaged file.
+func (f File) readAdvisory(h Dir) (string, error) {
+	text, err := f.Read(h)
+	if errors.Is(err, diskerr.ErrDamaged) {
+		return "", nil
+	}
+	return text, err
+}
 
 // RepairTimesFile has the times of the automatic repairs, one Unix time per line. Releases up to commit a337e7b8 ignore it.
 var RepairTimesFile = File{Name: "repairs", what: "the times of automatic repairs"}

@@ -12,7 +12,7 @@ var QuorumRulesFile = File{Name: "voters", what: "the quorum rules"}
 
 // QuorumRules returns the quorum rules that SetQuorumRules has stored, or nil.
 func QuorumRules(dataDir string, files durable.FileSystem) (rules []string, err error) {
-	text, err := QuorumRulesFile.Read(DirOf(dataDir, files))
+	text, err := QuorumRulesFile.readAdvisory(DirOf(dataDir, files))
 	if text == "" || err != nil {
 		return nil, err
 	}

@@ -38,8 +38,16 @@ func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := QuorumRules(dir, nil); !errors.Is(err, want) {
+		if got, err := QuorumRulesFile.Read(DirOf(dir, nil)); !errors.Is(err, want) {
 			t.Errorf("%q: %q, %v; want %v", text, got, err, want)
+		}
+		// A damaged file reads as missing, and is removed at the next start. That of a later release is kept.
+		damaged := want == diskerr.ErrDamaged
+		if got, err := QuorumRules(dir, nil); got != nil || (err == nil) != damaged {
+			t.Errorf("%q: rules = %q, %v; want none, and an error only for a later format", text, got, err)
+		}
+		if removed, err := RemoveDamagedAdvisoryFiles(dir, nil); err != nil || (len(removed) == 1) != damaged {
+			t.Errorf("%q: removed %q, %v; want the file removed only if it is damaged", text, removed, err)
 		}
 	}
 }

@@ -15,7 +15,7 @@ const maxRetiredClusters = 100
 
 // RetiredClusterIDs returns the ids of the clusters whose data a restore has replaced on this server.
 func RetiredClusterIDs(dataDir string, files durable.FileSystem) ([]string, error) {
-	text, err := retiredClustersFile.Read(DirOf(dataDir, files))
+	text, err := retiredClustersFile.readAdvisory(DirOf(dataDir, files))
 	return strings.Fields(text), err
 }
 

@@ -17,7 +17,7 @@ var unreachableFile = File{Name: "unasked", what: "the voters that were unreacha
 // UnreachableAtBootstrap returns the ids of the voters that did not answer when the ensemble bootstrapped.
 func UnreachableAtBootstrap(dataDir string, files durable.FileSystem) (ids []wire.ServerID, err error) {
 	h := DirOf(dataDir, files)
-	text, err := unreachableFile.Read(h)
+	text, err := unreachableFile.readAdvisory(h)
 	for line := range strings.Lines(text) {
 		id, err := strconv.ParseInt(strings.TrimSuffix(line, "\n"), 10, 64)
 		if err != nil {

@@ -230,7 +230,7 @@ var table = [kinds]entry{
 			"restart this server"},
 	ConfigSuperseded: {"stale_membership", "this server's data is out of date: %v has a newer membership configuration",
 		"start any member that is stopped, so that this server can catch up with a leader. If the other members are permanently lost, " +
-			"or are copies that should not run, stop them and restart this server. If this server is the ensemble's only voter, see A " +
+			"or are copies that should not run, stop them and restart this server. If only an observer has the newer membership, see A " +
 			"majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
 	StartAsFollower: {"join_only", "this server has no data and is configured to start as a follower, so it does not bootstrap an ensemble",

@@ -18,6 +18,14 @@ import (
 // rules at once.
 func (r *Replica) loadQuorumRules(m *recovery.Data) (err error) {
 	cfg := r.o.Config
+	removed, err := metadata.RemoveDamagedAdvisoryFiles(cfg.DataDir, r.o.Persistence.Files)
+	if err != nil {
+		return err
+	}
+	if len(removed) > 0 {
+		r.o.Log.Warn().Str("code", "metadata_file_discarded").Strs("files", removed).
+			Msg("these files in dataDir were damaged, and are discarded; they hold no data, and the server starts without them")
+	}
 	if list, _ := m.Tree.Membership(); list != "" {
 		return nil
 	}
