@@ -50,8 +50,8 @@ var detectedBy = map[PlantedBug]Options{
 	RemedyDiscardsData:               mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, true}),
 	GuessSplitBrainWinner:            mistake(Static, OperatorError{ListOtherEnsemble, 2, false}),
 	HideSplitBrain:                   mistake(Static, OperatorError{ReplaceFailedMachines, 0, false}),
-	AdmitDuplicatesPerLink:           mistake(SelfManaged, OperatorError{CloneServer, 2, false}, OperatorError{RollingRestart, 2, false}),
-	CopyWaitsForItsTurn:              mistake(SelfManaged, OperatorError{CloneServer, 2, false}, OperatorError{RollingRestart, 2, false}),
+	AdmitDuplicatesPerLink:           {Seed: 8, Scenario: OperatorMistakes, OperatorPlan: staleCopyAndRollingRestart},
+	CopyWaitsForItsTurn:              {Scenario: OperatorMistakes, OperatorPlan: staleCopyAndRollingRestart},
 	BootstrapDespiteProbes:           mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, false}),
 	LeadFromStaleSnapshot:            mistake(GrownFromOneServer, OperatorError{RestoreOldestVolumeSnapshot, 0, false}),
 	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, OperatorError{RunStandalone, 2, true}),
@@ -61,6 +61,8 @@ var detectedBy = map[PlantedBug]Options{
 	AssumeEqualZxidsMeanEqualTrees:   mistake(FromStandalone),
 	DiscardDivergedData:              {Seed: 1, Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Deployment: FromStandalone, Servers: 3}},
 }
+
+var staleCopyAndRollingRestart = &OperatorPlan{SelfManaged, 3, []OperatorError{{CloneServer, 2, false}, {RollingRestart, 2, false}}}
 
 func mistake(setup InitialDeployment, mistakes ...OperatorError) Options {
 	return Options{Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{setup, 3, mistakes}}

@@ -67,7 +67,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
 		// A restored sole voter does not yield to the ensemble that it replaces: the operator has created it on purpose.
-		if len(w.parseConfig(d.memberState.Config).quorum.Voters) == 1 {
+		if len(w.parseConfig(oldDisk.memberState.Config).quorum.Voters) == 1 && !empty {
 			w.separated = true
 		}
 		w.setAside = append(w.setAside, *oldDisk)

@@ -139,7 +139,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	alone, err = servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
-		e.awaitLog(i, "server 1 runs standalone")
+		e.awaitLog(i, "server 1, which runs standalone")
 	}
 	require.NoError(e.T, alone.Kill())
 }
@@ -216,7 +216,7 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, PerServerConfig: func(int) []string { return lines(c.size) }})
 			e.startWithoutWaiting(c.grow...)
 			e.never("a second ensemble serves", beyond, func() bool { return slices.ContainsFunc(c.grow, e.serves) })
-			e.awaitLog(c.grow[len(c.grow)-1], "may have data, but runs standalone or with a different membership")
+			e.awaitLog(c.grow[len(c.grow)-1], "may have data, but runs standalone or has not joined this ensemble")
 		})
 	}
 }
