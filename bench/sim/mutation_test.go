@@ -53,7 +53,7 @@ var detectedBy = map[PlantedBug]Options{
 	AdmitDuplicatesPerLink:           {Seed: 8, Scenario: OperatorMistakes, OperatorPlan: staleCopyAndRollingRestart},
 	CopyWaitsForItsTurn:              {Scenario: OperatorMistakes, OperatorPlan: staleCopyAndRollingRestart},
 	BootstrapDespiteProbes:           mistake(GrownFromOneServer, OperatorError{WipeDisk, 0, false}),
-	LeadFromStaleSnapshot:            mistake(GrownFromOneServer, OperatorError{RestoreOldestVolumeSnapshot, 0, false}),
+	LeadFromStaleSnapshot:            {Seed: 1, Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOldestVolumeSnapshot, 0, false}}}},
 	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, OperatorError{RunStandalone, 2, true}),
 	DialOnlyConfiguredAddress:        mistake(SelfManaged, OperatorError{MoveAllServers, 0, false}),
 	RestoreDropsID:                   mistake(SelfManaged, OperatorError{RestoreAllServers, 0, false}),

@@ -97,6 +97,7 @@ func (n *node) Probe(address string) {
 			end(probeTimeout, nil)
 		case to.member():
 			answer := to.lineage()
+			answer.ProcessID = to.process()
 			to.drive(to.machine.OnPeerLineage(to.LocalState(), own, true))
 			end(w.params.lag, &answer)
 		default:
