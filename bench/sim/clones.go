@@ -118,6 +118,11 @@ func (w *world) restartInTurn(first int) {
 		n := w.nodes[(first+i)%w.plan.Servers]
 		w.after(time.Duration(i)*(downtime+uptime), func() {
 			if n.alive && !n.standalone {
+				for _, o := range w.nodes {
+					if s := o.streams[n.id]; o.member() && s != nil && s.p.n[1-s.p.side(o)] == n {
+						o.machine.PeerShutDown(n.id)
+					}
+				}
 				w.stop(n)
 				w.after(downtime, n.boot)
 			}

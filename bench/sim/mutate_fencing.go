@@ -20,6 +20,8 @@ func (m PlantedBug) compareLineage(self, peer peermsg.SplitBrainInfo) lifecycle.
 		return lifecycle.MustYield
 	case m == HideSplitBrain && v == lifecycle.SplitBrain:
 		return lifecycle.StandaloneDataMismatch // refuses the link, and reports nothing while the server serves
+	case m == CopyWaitsForItsTurn && v == lifecycle.DuplicateProcess && !self.Duplicate && !peer.Duplicate:
+		return lifecycle.Compatible
 	case m == LeadFromStaleSnapshot && self.ClusterID == peer.ClusterID:
 		return lifecycle.Compatible
 	default:

@@ -19,6 +19,9 @@ import (
 //  3. It fences itself if the other process answers, and either has the committed address or is linked to a member that
 //     serves. It stays fenced if that process stops, because its own disk is stale from then on.
 //
+// A copy that starts while its original restarts finds no other process. So the peers of a member that has shut down
+// refuse, for restartGrace, a process at another address that lacks records which the member had.
+//
 // Only members of this server's own configuration are believed, and only if their history includes this server's. A
 // process that serves never withdraws. So neither another ensemble nor a group of clones can silence a member.
 
@@ -27,12 +30,23 @@ const (
 	startupCheckTimeout = time.Second
 	// claimTimeout is how long a member's report of another process counts, unless the member repeats it.
 	claimTimeout = 3 * time.Second
+	// restartGrace is how long the id of a member that has shut down is kept from older copies of its disk.
+	restartGrace = 30 * time.Second
 )
 
 // duplicateCheck is the state of the search for another process with this server's id.
 type duplicateCheck struct {
 	awaited map[wire.ServerID]string // addresses of the members, this one included, that the first vote waits for
 	claims  map[wire.ServerID]claim  // by the member that has reported the other process
+
+	recentlyApplied [2]wire.Zxid // this server's applied zxid at the last two ticks, the older one first
+	restarting      map[wire.ServerID]restartingMember
+}
+
+// restartingMember is a member that has shut down gracefully.
+type restartingMember struct {
+	hadZxid wire.Zxid // the member had this record, unless it was lagging
+	expires time.Duration
 }
 
 // claim is a member's report that it is linked to another process with this server's id.
@@ -128,12 +142,27 @@ func (m *Machine) noteClaim(self, member peermsg.SplitBrainInfo) {
 func (m *Machine) onMemberLinked(id wire.ServerID, leads bool) []Effect {
 	withheld := m.withholdsVote()
 	delete(m.claims, id)
+	delete(m.restarting, id)
 	maps.DeleteFunc(m.awaited, func(member wire.ServerID, _ string) bool { return member == id || leads && member != m.o.Self })
 	return m.reconsiderVote(withheld)
 }
 
+// PeerShutDown says that a linked member has shut down gracefully. PeerDisconnected follows.
+func (m *Machine) PeerShutDown(id wire.ServerID) {
+	if m.o.SelfManaged && m.o.ProcessID != 0 {
+		m.restarting[id] = restartingMember{m.recentlyApplied[0], m.uptime + restartGrace}
+	}
+}
+
+// isOldCopy reports whether peer runs from an old copy of the disk of a member that is restarting.
+func isOldCopy(self, peer peermsg.SplitBrainInfo) bool {
+	return peer.LastZxid < self.RestartingMembers[peer.Server] && peer.Address != self.CommittedAddresses[peer.Server]
+}
+
 // expireDuplicateCheck ends the waits whose time is up.
-func (m *Machine) expireDuplicateCheck() []Effect {
+func (m *Machine) expireDuplicateCheck(f LocalState) []Effect {
+	m.recentlyApplied = [2]wire.Zxid{m.recentlyApplied[1], f.AppliedZxid}
+	maps.DeleteFunc(m.restarting, func(_ wire.ServerID, r restartingMember) bool { return m.uptime > r.expires })
 	withheld := m.withholdsVote()
 	if m.uptime >= startupCheckTimeout {
 		clear(m.awaited)

@@ -125,3 +125,29 @@ func TestDuplicate_OtherEnsemblesAndClonesCannotSilenceAMember(t *testing.T) {
 		}
 	}
 }
+
+func TestDuplicate_OldCopyDoesNotTakeThePlaceOfARestartingMember(t *testing.T) {
+	m := startMember(true)
+	m.serving = true
+	m.Tick(m.state)
+	m.Tick(m.state)
+	m.PeerShutDown(2)
+	verdict := func(address string, last wire.Zxid) LineageVerdict {
+		peer := with(grownLineage(), func(l *peermsg.SplitBrainInfo) {
+			l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Serving = address, last, last, 0, false
+		})
+		return CompareLineage(m.Status().Lineage(m.state), peer)
+	}
+	if got := verdict("elsewhere", z(1, 40)); got != DuplicateProcess {
+		t.Errorf("an old copy at another address: verdict = %d, want DuplicateProcess", got)
+	}
+	if moved, rolledBack := verdict("elsewhere", z(1, 50)), verdict("b", z(1, 40)); moved != Compatible || rolledBack != Compatible {
+		t.Errorf("verdicts = %d for the moved member and %d for the member at its address, want Compatible", moved, rolledBack)
+	}
+	for range restartGrace/time.Second + 1 {
+		m.Tick(m.state)
+	}
+	if got := verdict("elsewhere", z(1, 40)); got != Compatible {
+		t.Errorf("once the member has not returned: verdict = %d, want Compatible", got)
+	}
+}

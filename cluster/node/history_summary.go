@@ -37,13 +37,21 @@ type Status struct {
 	processID                           uint64
 	serving, leading, fenced, duplicate bool
 	linked                              map[wire.ServerID]uint64 // process id of each linked peer
+	restarting                          map[wire.ServerID]wire.Zxid
 	seeds                               []string
 }
 
 // Status returns a snapshot of the Machine's current status.
 func (m *Machine) Status() Status {
+	var restarting map[wire.ServerID]wire.Zxid
+	if m.serving && len(m.restarting) > 0 { // without a quorum, any process of the member is better than none
+		restarting = make(map[wire.ServerID]wire.Zxid)
+		for id, r := range m.restarting {
+			restarting[id] = r.hadZxid
+		}
+	}
 	return Status{
-		self: m.o.Self, processID: m.o.ProcessID, linked: maps.Clone(m.peerProcesses), seeds: m.seeds,
+		self: m.o.Self, processID: m.o.ProcessID, linked: maps.Clone(m.peerProcesses), restarting: restarting, seeds: m.seeds,
 		serving: m.serving, leading: m.serving && m.leader == m.o.Self,
 		fenced: m.fence != nil, duplicate: m.fence != nil && m.fence.Duplicate,
 	}
@@ -58,7 +66,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: isSoleQuorum(s.self, f.Config),
-		Fenced: s.fenced, Duplicate: s.duplicate,
+		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting,
 		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
 	}
 	for _, id := range f.Config.AllServers() {

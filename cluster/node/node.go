@@ -65,8 +65,11 @@ func New(o Options) *Machine {
 	return &Machine{
 		o: o, leader: wire.Nobody, readOnlyState: readOnlyState{after: o.ReadOnlyDelay},
 		peers: make(map[wire.ServerID]*peermsg.Notification), peerProcesses: make(map[wire.ServerID]uint64),
-		duplicateCheck: duplicateCheck{awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]claim)},
-		emptyState:     emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
+		duplicateCheck: duplicateCheck{
+			awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]claim),
+			restarting: make(map[wire.ServerID]restartingMember),
+		},
+		emptyState: emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
 			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool),

@@ -20,7 +20,7 @@ const (
 	ConfigSuperseded
 	// StandaloneDataMismatch means that both servers have data from running standalone, and that the data differ.
 	StandaloneDataMismatch
-	// DuplicateProcess means that one of the two is a second process of a member, and is fenced: see duplicate_id.go.
+	// DuplicateProcess means that one of the two runs from a copy of a member's disk: see duplicate_id.go.
 	DuplicateProcess
 	// SplitBrain means that the two servers belong to different groups. This server reports that, and goes on serving.
 	SplitBrain
@@ -66,6 +66,9 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 
 // compareSameCluster compares two servers that have the same cluster id.
 func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
+	if isOldCopy(self, peer) && !writable(peer) {
+		return DuplicateProcess
+	}
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
 	related := lists(peer, self) || leadsTo(self, peer)
 	// Two copies of a sole voter's disk will diverge with their next writes.

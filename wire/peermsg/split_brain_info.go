@@ -37,6 +37,8 @@ type SplitBrainInfo struct {
 	CommittedAddresses map[wire.ServerID]string `json:"committed,omitempty"`
 	// LinkedProcesses has the process at the other end of each link to a member.
 	LinkedProcesses map[wire.ServerID]LinkedProcess `json:"processes,omitempty"`
+	// RestartingMembers has, for each member that has just shut down, a zxid that the member had. It is not sent.
+	RestartingMembers map[wire.ServerID]wire.Zxid `json:"-"`
 
 	// Release 0.2.0 fences itself in favor of a peer that sets "serving" or "alone". Later releases use other keys, so
 	// that they cannot stop an ensemble of that release.

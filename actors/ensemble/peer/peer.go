@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -193,7 +194,11 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 		})
 	}
 	losses := new(atomic.Int32)
-	o.OnDown = func(actor.Context, error) { tell(p.notifyLinkDown(root, id, losses)) }
+	o.OnDown = func(_ actor.Context, why error) {
+		down := p.notifyLinkDown(root, id, losses)
+		down.shutDown = errors.Is(why, link.ErrGoodbye)
+		tell(down)
+	}
 	o.Deliver = func(b []byte) error {
 		m, err := peermsg.UnpackMessage(b)
 		if err != nil {
@@ -284,6 +289,9 @@ func (p *Peer) onDown(c actor.Context, m *linkDown) {
 	}
 	delete(p.reachable, m.peer)
 	delete(p.clusterVersions, m.peer)
+	if m.shutDown {
+		p.node.PeerShutDown(m.peer)
+	}
 	p.node.PeerDisconnected(m.peer)
 	p.perform(c, nil)
 	c.Send(p.elector, &elector.PeerDisconnected{Peer: m.peer})

@@ -57,7 +57,7 @@ func (p *Peer) withLineage(o *link.Options) {
 		case verdict == node.StandaloneDataMismatch:
 			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
 		case verdict == node.DuplicateProcess:
-			return errors.New("one of the two servers is a duplicate of a running member; run 'troupe status' on both servers")
+			return errors.New("one of the two servers runs from a copy of a member's disk; run 'troupe status' on both servers")
 		case verdict.ForbidsConnection():
 			return errors.New("split brain: this server and its peer have different histories; run 'troupe status' on both servers")
 		}
