@@ -86,6 +86,7 @@ func (c *MembershipChange) ReconfigRequest(version wire.Zxid) *wire.Reconfig {
 
 type health struct {
 	upToDateSince, unreachableSince time.Duration // since when the member has been up to date, or unreachable; 0 if it is not
+	joinedAt                        time.Duration // when the member was added; 0 if that was before this leader's tenure
 }
 
 // New returns an Autopilot for one leader's tenure.
@@ -196,6 +197,9 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 		c = a.replaceDeadVoter(v)
 	}
 	if c == nil {
+		c = a.raiseTolerance(v)
+	}
+	if c == nil {
 		c = a.shrink(v)
 	}
 	if c == nil {
@@ -222,10 +226,14 @@ func roles(members []membership.Member) string {
 // updateHealth records since when each member has been up to date, or unreachable.
 func (a *Autopilot) updateHealth(v LeaderView) {
 	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *health) bool { return indexByID(v.Members, id) < 0 })
+	isFirstView := len(a.health) == 0
 	for _, m := range v.Members {
 		h := a.health[m.ID]
 		if h == nil {
 			h = &health{}
+			if !isFirstView {
+				h.joinedAt = a.now
+			}
 			a.health[m.ID] = h
 		}
 		trackSince(&h.upToDateSince, m.CaughtUp, a.now)
