@@ -7,7 +7,12 @@ import (
 
 // LintWarnings returns the warnings that only 'troupe check' prints: settings that disable access control, and
 // behaviour that has changed since the previous release. It returns nothing for a file that Load refuses.
-func LintWarnings(path string) []Warning {
+func LintWarnings(path string) []Warning { return lint(path, true) }
+
+// LintWarningsWithoutUpgradeNotes is LintWarnings for a new installation, to which changes of behaviour mean nothing.
+func LintWarningsWithoutUpgradeNotes(path string) []Warning { return lint(path, false) }
+
+func lint(path string, upgradeNotes bool) []Warning {
 	p, err := open(path)
 	if err != nil {
 		return nil
@@ -19,7 +24,7 @@ func LintWarnings(path string) []Warning {
 	}
 	p.warnings = nil
 	p.warnOfDisabledAccessControl(&c)
-	if c.Admin.Enabled && !p.isKeeperFile { // these changes concern only a zoo.cfg
+	if upgradeNotes && c.Admin.Enabled && !p.isKeeperFile { // these changes concern only a zoo.cfg
 		p.warnOfAdminAuthChanges(&c)
 	}
 	if p.isKeeperFile {

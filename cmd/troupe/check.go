@@ -51,7 +51,7 @@ The exit status is 0 if a server would start, with or without warnings, and 1 if
 not. An address that cannot be bound is only a warning, because the server may
 run on another machine or as another user. An ensemble member with damaged files
 starts, and repairs itself before it serves. With --json, "outcome" is "start",
-"repair" or "refuse".`
+"repair" or "refuse", and predicts a start on this machine as this user.`
 
 const checkExample = `  troupe check zoo.cfg
   troupe check --full --json zoo.cfg
@@ -154,6 +154,9 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	compareLists(cfg, r.errs)
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
 	advice := config.LintWarnings(c.path)
+	if isNew(cfg) {
+		advice = config.LintWarningsWithoutUpgradeNotes(c.path)
+	}
 	serverlog.PrintWarnings(r.errs, advice)
 	if connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs) {
 		r.unbindable = true
@@ -172,6 +175,9 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 	err := r.check(ctx, c, full)
 	if err != nil {
 		err = classify(config.ExplainPermission(err))
+		r.Outcome = wouldRefuse
+	}
+	if r.unbindable {
 		r.Outcome = wouldRefuse
 	}
 	if errors.Is(err, persistence.ErrDamaged) {

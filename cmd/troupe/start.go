@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/daemon"
@@ -118,8 +119,7 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		}
 		return err
 	}
-	host, port := daemon.ClientAddress(cfg)
-	at := net.JoinHostPort(host, strconv.Itoa(port))
+	at := listeningAddress(cfg)
 	does := "serves on " + at
 	switch {
 	case !s.Ready:
@@ -133,4 +133,17 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleDataWarning)
 	}
 	return nil
+}
+
+// listeningAddress describes the address at which a server accepts clients.
+func listeningAddress(cfg *config.Config) string {
+	host, port := cfg.ClientAddress, cfg.ClientPort
+	if cfg.Secure.Only {
+		host, port = cfg.Secure.Address, cfg.Secure.Port
+	}
+	address := net.JoinHostPort(serverlist.HostOrWildcard(host), strconv.Itoa(port))
+	if serverlist.IsWildcard(host) {
+		return address + " (all interfaces)"
+	}
+	return address
 }

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
@@ -103,6 +105,10 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		}
 		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'", cfg.DataDir)
+		}
+		if _, err := os.Stat(datadir.PidFilePath(cfg.DataDir)); err == nil { // every exit that the server controls removes the file
+			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+
+				"or the machine went down", cfg.DataDir)
 		}
 		return remote.Errorf(remote.NotRunning, "no server runs on %s", cfg.DataDir)
 	}

@@ -9,12 +9,9 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,7 +25,7 @@ import (
 const topLong = `Show the clients and the paths with the most load, across the ensemble.
 
 A client is an authenticated user, or else an IP address. On a terminal the view
-is refreshed until Ctrl-C; otherwise it is printed once. 'troupe help limits'
+is refreshed until q or Ctrl-C; otherwise it is printed once. 'troupe help limits'
 explains the columns, and how to limit a client.
 
 ` + targetHelp
@@ -108,37 +105,10 @@ func (t *topCommand) run(ctx context.Context, out io.Writer) error {
 	case t.asJSON:
 		return cli.PrintJSON(out, r)
 	case t.once || screen == nil || !term.IsTerminal(int(screen.Fd())):
-		_, err = out.Write(t.render(r))
+		_, err = out.Write(t.render(r, terminalWidth(screen)))
 		return err
 	}
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	for ctx.Err() == nil {
-		view := t.render(r)
-		if err != nil { // the ensemble may be electing a leader
-			view = []byte(printable(err.Error()) + "\n")
-		}
-		if err := redraw(screen, view); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(t.interval):
-			r, err = t.collect(ctx)
-		}
-	}
-	return nil
-}
-
-// redraw replaces the content of a terminal by as much of a view as fits.
-func redraw(screen *os.File, view []byte) error {
-	const home, noWrap, wrap = "\x1b[H\x1b[2J", "\x1b[?7l", "\x1b[?7h"
-	lines := bytes.SplitAfter(view, []byte("\n"))
-	if _, height, err := term.GetSize(int(screen.Fd())); err == nil && height > 1 {
-		lines = lines[:min(len(lines), height-1)]
-	}
-	_, err := fmt.Fprintf(screen, "%s%s%s%s", home, noWrap, bytes.Join(lines, nil), wrap)
-	return err
+	return t.follow(ctx, screen, r)
 }
 
 // collect fetches the ensemble-wide statistics from the target, which gathers them from the other members. If that
@@ -170,26 +140,35 @@ func highest[T any](rows []T, n int, key func(T) float64) []T {
 	return rows[:min(n, len(rows))]
 }
 
-func (t *topCommand) render(r topResult) []byte {
+// render returns the view for a terminal of the given width; 0 means unlimited.
+func (t *topCommand) render(r topResult, width int) []byte {
 	var b bytes.Buffer
 	missing := missingServers(r.Servers)
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "CLIENT\tCOST/S\tREQ/S\tWRITES/S\tIN/S\tOUT/S\tWAITING\tCONNS\tWATCHES\tEPHEMERALS\tMEMORY\tNOTES")
+	clients := table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
 	for _, u := range r.Clients {
-		fmt.Fprintf(w, "%s\t%.0f\t%.0f\t%.0f\t%s\t%s\t%.1f\t%d\t%d\t%d\t%s\t%s\n", printable(u.Client), u.Cost, u.Requests, u.Writes, binarySize(u.BytesIn),
-			binarySize(u.BytesOut), u.MeanQueuedConns, u.Connections, u.Watches, u.Ephemerals, binarySize(float64(u.Memory)), clientNotes(u))
+		clients = append(clients, []string{printable(u.Client), whole(u.Cost), whole(u.Requests), whole(u.Writes), binarySize(u.BytesIn), binarySize(u.BytesOut),
+			fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals), binarySize(float64(u.Memory)), clientNotes(u)})
 	}
-	fmt.Fprintln(w, "\nPATH\tREQ/S\tBYTES/S\tWAITING\tWATCHES")
+	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "WAITING", "REQ/S", "NOTES"},
+		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
+	clients.fit(width, dispensable).write(&b)
+	b.WriteByte('\n')
+	paths := table{{"PATH", "REQ/S", "BYTES/S", "WAITING", "WATCHES"}}
 	for _, u := range r.Paths {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
-		fmt.Fprintf(w, "%s\t%.0f\t%s\t%.1f\t%.0f\n", printable(u.Path), u.Requests, binarySize(u.Bytes), u.MeanOutstanding, u.Watches)
+		paths = append(paths, []string{printable(u.Path), whole(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding), whole(u.Watches)})
 	}
-	_ = w.Flush() // a bytes.Buffer does not fail
+	paths.fit(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
 	return b.Bytes()
 }
+
+// sortColumns has the columns that a value of --sort ranks by, which stay on a narrow terminal.
+var sortColumns = map[string][]string{"requests": {"REQ/S"}, "bytes": {"IN/S", "OUT/S"}, "wait": {"WAITING"}, "watches": {"WATCHES"}, "memory": {"MEMORY"}}
+
+func whole(n float64) string { return fmt.Sprintf("%.0f", n) }
 
 func clientNotes(u admission.ClientUsage) string {
 	var notes []string

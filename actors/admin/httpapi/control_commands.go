@@ -42,6 +42,9 @@ func (s *commandService) shedConnections(q *query, o *object) {
 func (s *commandService) handover(q *query, o *object) {
 	f := s.o.Info
 	switch {
+	case !q.caller.Authenticated && f.DeniedByKeeperAllowList("ydld"): // the command does what that word does
+		s.audit(q.Request, q.caller, "handover", true)
+		q.fail(o, http.StatusForbidden, "Not authorized to hand over leadership: authenticate, or add ydld to four_letter_word_allow_list")
 	case f.Mode() != monitor.ModeLeader:
 		q.fail(o, http.StatusConflict, "this server is not the leader, so it cannot step down")
 	case f.Metrics.Ensemble.SyncedFollowers.Load() == 0:

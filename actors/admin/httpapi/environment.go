@@ -44,7 +44,7 @@ func (s *commandService) initialConfiguration(_ *query, o *object) {
 		o.put("initial_configuration", nil)
 		return
 	}
-	o.put("initial_configuration", s.o.RedactedConfig)
+	o.put("initial_configuration", hideUserNames(s.o.RedactedConfig))
 }
 
 // systemProperties shows those of Java's system properties that have an equivalent here.

@@ -37,14 +37,16 @@ type reloader struct {
 	slowSync *atomic.Int64 // threshold above which a WAL write is logged as slow
 	log      zerolog.Logger
 
-	mu       sync.Mutex        // held during a reload
-	active   config.Config     // the configuration in effect, including reloaded settings
-	atStart  map[string]string // the values in the zoo.cfg when the server started
-	files    []string          // the credential files to watch
-	loaded   string            // the result of fileStates when the credential files were last loaded
-	seen     string            // the result of fileStates at the last check
-	refused  error             // why the last reload failed
-	reported map[string]time.Time
+	mu      sync.Mutex        // held during a reload
+	active  config.Config     // the configuration in effect, including reloaded settings
+	atStart map[string]string // the values in the zoo.cfg when the server started
+	files   []string          // the credential files to watch
+	loaded  string            // the result of fileStates when the credential files were last loaded
+	seen    string            // the result of fileStates at the last check
+	refused error             // why the last reload failed
+	// reloadPending is set while a requested reload has been refused. Correcting the files then completes that reload.
+	reloadPending bool
+	reported      map[string]time.Time
 }
 
 // start watches for SIGHUP and for changed credential files until the returned function is called. Its argument is the
@@ -106,9 +108,15 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.reloadLocked(cause)
+}
+
+func (r *reloader) reloadLocked(cause string) (changed, waiting []string, err error) {
 	r.facts.Config.LoadedCertificates().Reload()
 	next, changed, ok := r.load(cause)
-	if r.checkCertificates(time.Now()); !ok {
+	r.reloadPending = !ok
+	r.checkCertificates(time.Now())
+	if !ok {
 		return nil, nil, r.refused
 	}
 	f := r.facts
@@ -134,8 +142,14 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 func (r *reloader) watchFiles() {
 	now := r.fileStates()
 	settled := now == r.seen
-	if r.seen = now; settled && now != r.loaded {
-		r.loaded = now
+	r.seen = now
+	if !settled || now == r.loaded {
+		return
+	}
+	r.loaded = now
+	if r.reloadPending {
+		_, _, _ = r.reloadLocked("the files have changed after a refused reload") // it logs its own outcome
+	} else {
 		r.load("a file with credentials has changed")
 	}
 }
