@@ -116,7 +116,7 @@ func changedTo(r *schema.Record) (c quorum.Config, list string) {
 // accepts reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
 // not to support it, the request is proposed as an ordinary record and fails when it is applied.
 func (r *reconfigurer) accepts(record *schema.Record) bool {
-	if record.Op != wire.OpReconfig || !r.o.ReconfigEnabled {
+	if record.Op != wire.OpReconfig || !r.o.ReconfigEnabled && !r.isOperatorReconfig(record) {
 		return false
 	}
 	unable := func(id wire.ServerID) bool {

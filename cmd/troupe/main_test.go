@@ -48,9 +48,10 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 }
 
 // The --server flag accepts the same forms as in 'troupe cli': the port may be omitted, and a chroot may follow.
-func TestEnsembleFlags_AcceptChrootAndDefaultPort(t *testing.T) {
-	got, err := (&ensembleFlags{servers: "zk1, zk2:2182/app"}).addresses()
-	if want := []string{"zk1:2181", "zk2:2182"}; err != nil || !slices.Equal(got, want) {
+func TestTarget_AcceptChrootAndDefaultPort(t *testing.T) {
+	target := target{server: "zk1, zk2:2182/app"}
+	err := target.open(newRoot())
+	if got, want := target.servers, []string{"zk1:2181", "zk2:2182"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q, %v; want %q", got, err, want)
 	}
 }

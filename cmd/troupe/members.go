@@ -7,97 +7,25 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
-	"troupe/wire/client"
 )
 
-// ensembleFlags are the flags of commands that connect to a running ensemble.
-type ensembleFlags struct {
-	servers string
-	login   remote.Flags
-	wait    time.Duration
-}
-
-func (r *ensembleFlags) bind(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringVar(&r.servers, "server", "127.0.0.1:2181", "servers of the ensemble, as in host1:2181,host2:2181")
-	r.login.Bind(cmd)
-	cmd.Flags().DurationVar(&r.wait, "wait", 30*time.Second, "how long the command may take")
-	return cmd
-}
-
-// addresses parses --server as 'troupe cli' does. A chroot is ignored, because /zookeeper/config lies outside it.
-func (r *ensembleFlags) addresses() ([]string, error) {
-	servers, _, err := client.ParseServers(r.servers)
-	if err != nil {
-		return nil, &usageError{err}
-	}
-	return servers, nil
-}
-
-// useConfig takes the server's address from the zoo.cfg in args, if there is one.
-func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
-	switch {
-	case len(args) == 0:
-		return nil
-	case len(args) > 1 || cmd.Flags().Changed("server"):
-		return &usageError{errors.New("give either one zoo.cfg or --server, not both")}
-	}
-	if _, err := os.Stat(args[0]); err != nil {
-		return &usageError{fmt.Errorf("the argument must be a zoo.cfg (to give a server address, use --server): %w", err)}
-	}
-	cfg, err := config.LoadPartial(args[0])
-	if err == nil {
-		host, port := daemon.ClientAddress(&cfg)
-		r.servers = net.JoinHostPort(host, strconv.Itoa(port))
-	}
-	return remote.WithCode(remote.InvalidConfig, err)
-}
-
-// do connects to the ensemble, calls f, and ends the session.
-func (r *ensembleFlags) do(cmd *cobra.Command, f func(context.Context, *members.Ensemble) error) error {
-	servers, err := r.addresses()
-	if err != nil {
-		return err
-	}
-	id, err := r.login.Resolve(cmd.ErrOrStderr())
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), r.wait)
-	defer cancel()
-	o, auth := id.ClientOptions()
-	o.Servers = servers
-	e, err := members.Open(ctx, o, auth)
-	if err != nil {
-		return err
-	}
-	err = f(ctx, e)
-	end, cancelEnd := context.WithTimeout(cmd.Context(), time.Second)
-	defer cancelEnd()
-	_ = e.Close(end) // closing fails if the command has removed the leader; the session then expires
-	return err
-}
-
 func newMembers() *cobra.Command {
-	var r ensembleFlags
+	var r membershipCommand
 	var asJSON bool
 	cmd := r.bind(&cobra.Command{
-		Use:   "members [zoo.cfg]",
+		Use:   "members",
 		Short: "List the servers of a running ensemble",
 		Long: `List the servers of a running ensemble: id, role, host, quorum and election
 port, client port, state, last zxid and version. The version is the server's
@@ -105,13 +33,12 @@ release and, after a slash, the latest cluster version that it supports. The
 active cluster version is printed below the table.
 
 If the ensemble has changed its membership automatically, the reason is shown. The
-last line is the configuration version, for use with 'reconfig -v' in 'troupe cli'.`,
+last line is the configuration version, for use with 'reconfig -v' in 'troupe cli'.
+
+` + targetHelp,
 		Example: `  troupe ensemble members zoo.cfg
   troupe ensemble members --server zoo1.example:2181`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := r.useConfig(cmd, args); err != nil {
-				return err
-			}
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				if asJSON {
 					return cli.PrintJSON(cmd.OutOrStdout(), listMembers(ctx, e))
@@ -119,6 +46,11 @@ last line is the configuration version, for use with 'reconfig -v' in 'troupe cl
 				return listMembers(ctx, e).print(cmd.OutOrStdout())
 			})
 		},
+	}, func(_ *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return &usageError{fmt.Errorf("the argument must be a zoo.cfg (to give a server address, use --server): there is no file %q", args[0])}
+		}
+		return nil
 	})
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
@@ -161,7 +93,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16), AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
 	for _, s := range states {
 		seen, _ := r.Member(s.ID)
-		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: s.ClientPort, State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
+		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: cmp.Or(s.ClientPort, s.SecurePort), State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
 		switch {
 		case s.Err == nil:
 		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up
@@ -187,7 +119,11 @@ func (l memberList) print(out io.Writer) error {
 		for _, a := range m.server.Addresses() {
 			hosts, ports = append(hosts, a.Host), append(ports, fmt.Sprintf("%d, %d", a.QuorumPort, a.ElectionPort))
 		}
-		fmt.Fprintf(w, "%d\t%v\t%s\t%s\t%d\t%s\t%s\t%s\n", m.ID, m.Role, strings.Join(hosts, "|"), strings.Join(ports, "|"), m.ClientPort,
+		clientPort := "-" // unknown
+		if m.ClientPort != 0 {
+			clientPort = strconv.Itoa(m.ClientPort)
+		}
+		fmt.Fprintf(w, "%d\t%v\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, m.Role, strings.Join(hosts, "|"), strings.Join(ports, "|"), clientPort,
 			cmp.Or(stateTexts[m.State], m.State), cmp.Or(m.Zxid, "-"), versionOf(health.Member{Release: m.Release}))
 	}
 	if l.AutopilotHeld {
@@ -201,93 +137,112 @@ func (l memberList) print(out io.Writer) error {
 	return w.Flush()
 }
 
-const serverArgument = `Write the server as in its line in zoo.cfg, without "server." in front:
+const serverArgument = `Write the server as in its line in zoo.cfg, without "server." in front. The client
+port may be left out if it is the same as on the other servers.
 
   4=zoo4.example:2888:3888;2181
-  5=zoo5.example:2888:3888:observer;2181`
+  5=zoo5.example:2888:3888:observer`
+
+const membershipRights = `The command needs a super user: run it on a server as that server's user or root,
+or pass --auth. It also works without reconfigEnabled=true.
+
+` + targetHelp
 
 func newAdd() *cobra.Command {
-	var r ensembleFlags
+	var r membershipCommand
 	return r.bind(&cobra.Command{
-		Use:   "add N=HOST:PORT:PORT[:observer];CLIENTPORT",
+		Use:   "add N=HOST:PORT:PORT[:observer][;CLIENTPORT]",
 		Short: "Add a server to a running ensemble",
 		Long: `Add a server to a running ensemble. Start the new server first, with a zoo.cfg
-that has a server.N line for every current member and for the new server. This
-command waits until the new server has synced with the leader, and then adds it.
+that has a server.N line for every current member and for the new server. The
+new server gets a vote only after it has synced with the leader.
 
-` + serverArgument,
-		Example: `  troupe ensemble add '4=zoo4.example:2888:3888;2181' --server zoo1.example:2181`,
-		Args:    oneServer,
-		RunE: func(cmd *cobra.Command, args []string) error {
+` + serverArgument + "\n\n" + membershipRights,
+		Example: `  troupe ensemble add 4=zoo4.example:2888:3888 zoo.cfg
+  troupe ensemble add '4=zoo4.example:2888:3888;2181' --server zoo1.example:2181 --auth digest:super`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
-				s, err := e.Add(ctx, args[0])
+				s, err := e.Add(ctx, r.args[0])
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
-					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\n%s", serverlist.FormatServers([]serverlist.Server{s}))
+					printServerLine(cmd.OutOrStdout(), "Add this line to", s)
 				}
 				return err
 			})
 		},
-	})
+	}, oneServer)
+}
+
+func printServerLine(out io.Writer, action string, s serverlist.Server) {
+	fmt.Fprintf(out, "%s the zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\n%s",
+		action, serverlist.FormatServers([]serverlist.Server{s}))
 }
 
 func newRemove() *cobra.Command {
-	var r ensembleFlags
+	var r membershipCommand
+	var ids []wire.ServerID
 	return r.bind(&cobra.Command{
 		Use:   "remove N...",
 		Short: "Remove servers from a running ensemble",
-		Long: `Remove servers by their ids. A majority of the remaining voters has to be
-running. Stop the removed servers after this command has succeeded.`,
-		Example: `  troupe ensemble remove 4 --server zoo1.example:2181`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return &usageError{errors.New("the server id is missing: give the id of each server to remove")}
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var ids []wire.ServerID
-			for _, a := range args {
-				n, err := strconv.ParseInt(a, 10, 64)
-				if err != nil {
-					return &usageError{fmt.Errorf("%q is not a server id", a)}
-				}
-				ids = append(ids, wire.ServerID(n))
-			}
+		Long: `Remove servers by their ids, whether or not they are running. A majority of the
+remaining voters has to be running. Afterwards, stop the removed servers, and
+delete their server.N lines from every zoo.cfg.
+
+` + membershipRights,
+		Example: `  troupe ensemble remove 4 5 zoo.cfg`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Remove(ctx, ids)
 				if err == nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; what was removed may be stopped now\n", strings.Join(args, ", "))
+					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; what was removed may be stopped now\n", strings.Join(r.args, ", "))
 				}
 				return err
 			})
 		},
+	}, func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return &usageError{errors.New("the server id is missing: give the id of each server to remove")}
+		}
+		for _, a := range args {
+			n, err := strconv.ParseInt(a, 10, 64)
+			if err != nil {
+				return &usageError{fmt.Errorf("%q is not a server id", a)}
+			}
+			ids = append(ids, wire.ServerID(n))
+		}
+		return nil
 	})
 }
 
 func newReplace() *cobra.Command {
-	var r ensembleFlags
+	var r membershipCommand
 	return r.bind(&cobra.Command{
-		Use:   "replace N[=HOST:PORT:PORT;CLIENTPORT]",
+		Use:   "replace N[=HOST:PORT:PORT[;CLIENTPORT]]",
 		Short: "Replace a failed server with a new one",
 		Long: `Start the new server first, with an empty disk. If it has the old server's
 address, give only its id; otherwise give its whole server line. The command
 returns when the new server has caught up. Until then, that server does not vote.
+No other server needs a restart.
 
-` + serverArgument,
-		Example: `  troupe ensemble replace 2 --server zoo1.example:2181
-  troupe ensemble replace '2=zoo9.example:2888:3888;2181' --server zoo1.example:2181`,
-		Args: oneServer,
-		RunE: func(cmd *cobra.Command, args []string) error {
+` + serverArgument + "\n\n" + membershipRights,
+		Example: `  troupe ensemble replace 2 zoo.cfg
+  troupe ensemble replace 2=zoo9.example:2888:3888 zoo.cfg`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
-				err := e.Replace(ctx, args[0])
-				if err == nil {
-					fmt.Fprintln(cmd.OutOrStdout(), "the new server serves")
+				r, err := e.Replace(ctx, r.args[0])
+				if err != nil {
+					return err
 				}
-				return err
+				fmt.Fprintln(cmd.OutOrStdout(), "the new server serves")
+				if r.New.ID != r.Old.ID {
+					fmt.Fprintf(cmd.OutOrStdout(), "It has joined as server %d, and server %d is removed.\n", r.New.ID, r.Old.ID)
+				} else if !r.New.Equal(r.Old) {
+					printServerLine(cmd.OutOrStdout(), "Put this line into", r.New)
+				}
+				return nil
 			})
 		},
-	})
+	}, oneServer)
 }
 
 func noArgument(_ *cobra.Command, args []string) error {

@@ -31,8 +31,9 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
+	byOperator := ok && q.CutOperatorMark()
 	reconfigure := serverlist.Reconfigure
-	asKeeper := ok && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeperClient != 0)
+	asKeeper := ok && !byOperator && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeperClient != 0)
 	if asKeeper {
 		reconfigure, v.Denied = serverlist.ReconfigureKeeperStyle, v.Denied && !l.o.ReconfigRules.KeeperReconfigSkipsACL
 	}

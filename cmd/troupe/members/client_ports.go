@@ -16,7 +16,7 @@ import (
 // only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
 	e.found = make(map[wire.ServerID]string)
-	if !slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
+	if !e.LacksClientPorts() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -31,6 +31,18 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 		if id != wire.Nobody {
 			e.found[id] = e.options.Servers[i]
 		}
+	}
+}
+
+// LacksClientPorts reports whether some member's server.N line has no client port.
+func (e *Ensemble) LacksClientPorts() bool {
+	return slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 })
+}
+
+// SetClientPort records the plaintext client port that a member has reported. A session with TLS cannot use it.
+func (e *Ensemble) SetClientPort(id wire.ServerID, port int) {
+	if s, isMember := e.member(id); isMember && e.found[id] == "" && e.options.TLS == nil {
+		e.found[id] = net.JoinHostPort(s.Host, strconv.Itoa(port))
 	}
 }
 
@@ -53,6 +65,9 @@ func (e *Ensemble) serverIDAt(ctx context.Context, addrs []string) wire.ServerID
 // withClientPort fills in a server's client port, which its server.N line may lack. If findPorts has not found the
 // port, and no other member has the same host, it assumes the port of the first address in e.options.
 func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
+	if s.SecurePort != 0 && e.options.TLS != nil {
+		s.ClientAddress, s.ClientPort = s.SecureAddress, s.SecurePort
+	}
 	if s.ClientPort != 0 || len(e.options.Servers) == 0 {
 		return s
 	}

@@ -24,6 +24,10 @@ import (
 
 // Ensemble is a running ensemble.
 type Ensemble struct {
+	// ReconfigAsOwner, if not nil, requests a change with the rights of the server's OS user. If it returns
+	// ErrNotOwner, the session requests the change.
+	ReconfigAsOwner func(context.Context, *wire.Reconfig) error
+
 	conn    *client.Conn
 	options client.Options
 	auth    []string
@@ -110,7 +114,8 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w", err)
 	}
 	list, version, _ := strings.Cut(string(data), "version=")
-	if e.list, err = serverlist.Parse(list); err == nil && version != "" {
+	e.list, err = serverlist.Parse(list)
+	if err == nil && version != "" {
 		e.version, err = strconv.ParseInt(strings.TrimSpace(version), 16, 64)
 	}
 	if err != nil {

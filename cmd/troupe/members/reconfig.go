@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,98 +14,230 @@ import (
 	"troupe/wire/client"
 )
 
-// Add adds a server, given as N=host:port:port[:role];clientPort. It first waits until the server follows the
+const (
+	// joinGrace is how long a new server gets to sync as a non-member, or to join a self-managed ensemble, before the
+	// command changes the membership for it.
+	joinGrace = 3 * time.Second
+	// undoTimeout limits the removal of a server whose addition has failed.
+	undoTimeout = 10 * time.Second
+)
+
+// ErrNotOwner means that Ensemble.ReconfigAsOwner has not requested the change.
+var ErrNotOwner = errors.New("the local admin socket does not accept the membership change")
+
+// Add adds a server, given as N=host:port:port[:role][;clientPort]. It first waits until the server follows the
 // ensemble, so that the server can vote at once.
 func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, error) {
-	s, err := parse(line)
+	s, err := e.parse(line)
 	if err != nil {
 		return s, err
 	}
-	if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
-		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
+	if _, isMember := e.member(s.ID); isMember {
+		return s, fmt.Errorf("server %d is already a member: to change its address, role or disk, use 'troupe ensemble replace'", s.ID)
 	}
 	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
-		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
+		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: "+
+			"give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
-	if err := e.awaitFollower(ctx, s); err != nil {
+	follows, err := e.checkNewServer(ctx, s)
+	switch {
+	case err != nil:
 		return s, err
+	case follows:
+		return s, e.put(ctx, s)
 	}
-	next := serverlist.Membership{Servers: append(slices.Clone(e.list.Servers), s), Groups: e.list.Groups}
+	return s, e.addAsObserverFirst(ctx, s)
+}
+
+// addAsObserverFirst adds a server that does not follow yet: without reconfigEnabled=true, only members may sync. As an
+// observer it cannot cost the quorum. If it does not catch up, it is removed again.
+func (e *Ensemble) addAsObserverFirst(ctx context.Context, s serverlist.Server) error {
+	observer := s
+	observer.Role = serverlist.Observer
+	if err := e.put(ctx, observer); err != nil {
+		return err
+	}
+	err := e.awaitFollower(ctx, e.withClientPort(s))
+	if err == nil && s.Role == serverlist.Participant {
+		return e.put(ctx, s)
+	}
+	if err != nil {
+		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
+		defer cancel()
+		if failed := e.Remove(undo, []wire.ServerID{s.ID}); failed != nil {
+			return fmt.Errorf("%w; server %d stays in the membership as an observer: %w", err, s.ID, failed)
+		}
+	}
+	return err
+}
+
+// put adds a server to the membership or changes its line, and removes the given other servers in the same step.
+func (e *Ensemble) put(ctx context.Context, s serverlist.Server, leaving ...wire.ServerID) error {
+	others := slices.DeleteFunc(slices.Clone(e.list.Servers), func(o serverlist.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
+	next := serverlist.Membership{Servers: append(others, s), Groups: e.list.Groups.Without(leaving)}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
-		return s, err
+		return err
 	}
-	return s, e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))})
+	return e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s})), Leaving: joinIDs(leaving)})
+}
+
+func joinIDs(ids []wire.ServerID) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
+}
+
+func (e *Ensemble) member(id wire.ServerID) (s serverlist.Server, isMember bool) {
+	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == id })
+	if i < 0 {
+		return s, false
+	}
+	return e.list.Servers[i], true
 }
 
 // Remove removes servers.
 func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
-	rest, leaving := slices.Clone(e.list.Servers), ""
+	rest := slices.Clone(e.list.Servers)
 	for _, id := range ids {
 		before := len(rest)
-		if rest = slices.DeleteFunc(rest, func(s serverlist.Server) bool { return s.ID == id }); len(rest) == before {
+		rest = slices.DeleteFunc(rest, func(s serverlist.Server) bool { return s.ID == id })
+		if len(rest) == before {
 			return fmt.Errorf("server %d is not a member of the ensemble", id)
 		}
-		leaving += fmt.Sprintf("%d,", id)
 	}
 	next := serverlist.Membership{Servers: rest, Groups: e.list.Groups.Without(ids)}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return err
 	}
-	return e.reconfig(ctx, next, &wire.Reconfig{Leaving: leaving[:len(leaving)-1]})
+	return e.reconfig(ctx, next, &wire.Reconfig{Leaving: joinIDs(ids)})
 }
 
-// Replace replaces a failed server by a new one with the same id, and returns when the new server serves clients. The
-// argument is a server line as for Add, or only the id if the address stays the same.
-func (e *Ensemble) Replace(ctx context.Context, line string) error {
-	s, err := parse(line)
-	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return fmt.Sprint(o.ID) == line || err == nil && o.ID == s.ID })
-	if i < 0 {
-		return errors.Join(fmt.Errorf("no member matches %q: see 'troupe ensemble members' for the server ids", line), err)
+// Replacement is the outcome of Replace. The ids differ in a self-managed ensemble, which assigns each disk a new one.
+type Replacement struct{ Old, New serverlist.Server }
+
+// Replace replaces a failed server by a new one, and returns when the new server serves clients. The argument is a
+// server line as for Add, or only the id if the address stays the same.
+func (e *Ensemble) Replace(ctx context.Context, line string) (r Replacement, err error) {
+	id, notID := strconv.ParseInt(line, 10, 64)
+	if notID != nil {
+		if r.New, err = e.parse(line); err != nil {
+			return r, err
+		}
+		id = int64(r.New.ID)
 	}
-	old := e.list.Servers[i]
-	if err != nil { // the argument is only a server id, so keep the old address
-		s = old
+	var isMember bool
+	if r.Old, isMember = e.member(wire.ServerID(id)); !isMember {
+		return r, fmt.Errorf("no member matches %q: see 'troupe ensemble members' for the server ids", line)
 	}
+	if notID == nil {
+		r.New = r.Old
+	}
+	if err := e.checkQuorum(ctx, e.list, r.Old.ID); err != nil {
+		return r, err
+	}
+	if !r.New.Equal(r.Old) {
+		if err := e.changeLine(ctx, r.Old, r.New); err != nil {
+			return r, err
+		}
+	}
+	if _, err := e.awaitState(ctx, e.withClientPort(r.New), ServerState.serves); err != nil {
+		return r, err
+	}
+	successor, joined, err := e.successorOf(ctx, r.New)
+	if err != nil {
+		return r, err
+	}
+	if !joined {
+		return r, e.awaitFollower(ctx, e.withClientPort(r.New))
+	}
+	r.New = successor
+	if _, remains := e.member(r.Old.ID); !remains {
+		return r, nil
+	}
+	if r.Old.Role == serverlist.Participant {
+		r.New.Role = serverlist.Participant
+	}
+	return r, e.put(ctx, r.New, r.Old.ID)
+}
+
+// changeLine puts a new server's line in the place of the old one's, unless the new server joins by itself.
+func (e *Ensemble) changeLine(ctx context.Context, old, s serverlist.Server) error {
 	there := e.withClientPort(old)
-	if err := e.checkQuorum(ctx, e.list, s.ID); err != nil {
+	moves := !slices.Equal(clientAddresses(e.withClientPort(s)), clientAddresses(there))
+	if st := e.askOne(ctx, there); st.Err == nil && (moves || st.serves()) {
+		return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it", s.ID, strings.Join(clientAddresses(there), " and "))
+	}
+	if _, taken := e.otherMemberAt(s); taken && !e.isSelfManaged() {
+		return fmt.Errorf("another member has the address %s: give the new server's address", s.QuorumAddress())
+	}
+	delete(e.found, s.ID) // that was the old server's address
+	state, err := e.awaitState(ctx, e.withClientPort(s), func(st ServerState) bool { return st.Err == nil })
+	if err != nil {
 		return err
 	}
-	if !s.Equal(old) {
-		moves := !slices.Equal(clientAddresses(s), clientAddresses(there))
-		if st := e.askOne(ctx, there); st.Err == nil && (moves || st.serves()) {
-			return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it", s.ID, strings.Join(clientAddresses(there), " and "))
-		}
-		if err := e.checkReplacement(ctx, s); err != nil {
-			return err
-		}
-		next := serverlist.Membership{Servers: slices.Clone(e.list.Servers), Groups: e.list.Groups}
-		next.Servers[i] = s
-		if err := e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))}); err != nil {
+	if _, joined, err := e.successorOf(ctx, s); joined || err != nil {
+		return err
+	}
+	if state.serves() { // it may belong to another ensemble
+		if err := e.awaitFollower(ctx, e.withClientPort(s)); err != nil {
 			return err
 		}
 	}
-	return e.awaitFollower(ctx, e.withClientPort(s))
+	return e.put(ctx, s)
 }
 
-func parse(line string) (serverlist.Server, error) {
+// isSelfManaged reports whether an autopilot has written the membership.
+func (e *Ensemble) isSelfManaged() bool { return e.list.LastID != 0 }
+
+// successorOf reads the membership again, and returns the member that has joined a self-managed ensemble at a server's
+// address, under another id.
+func (e *Ensemble) successorOf(ctx context.Context, s serverlist.Server) (successor serverlist.Server, joined bool, err error) {
+	if err := e.refresh(ctx); err != nil {
+		return successor, false, err
+	}
+	successor, joined = e.otherMemberAt(s)
+	return successor, joined && e.isSelfManaged() && successor.ID > s.ID, nil
+}
+
+func (e *Ensemble) otherMemberAt(s serverlist.Server) (other serverlist.Server, found bool) {
+	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.QuorumAddress() == s.QuorumAddress() })
+	if i < 0 {
+		return other, false
+	}
+	return e.list.Servers[i], true
+}
+
+// refresh reads the membership, including every change that the leader has committed.
+func (e *Ensemble) refresh(ctx context.Context) error {
+	if err := e.conn.Sync(ctx, "/"); err != nil {
+		return err
+	}
+	return e.read(ctx)
+}
+
+// parse parses a server line. The line may lack the client port if withClientPort can supply it.
+func (e *Ensemble) parse(line string) (serverlist.Server, error) {
 	servers, err := serverlist.ParseServers("server." + strings.TrimPrefix(line, "server."))
 	if err != nil {
 		return serverlist.Server{}, err
 	}
-	if servers[0].ClientPort == 0 {
+	if e.withClientPort(servers[0]).ClientPort == 0 {
 		return servers[0], errors.New("the client port is missing from the server line: want N=host:quorumPort:electionPort[:observer];clientPort")
 	}
 	return servers[0], nil
 }
 
-// checkReplacement waits until a new server runs, and returns an error if it belongs to another ensemble. The new
-// server may be unable to follow before the membership has its address.
-func (e *Ensemble) checkReplacement(ctx context.Context, s serverlist.Server) error {
-	state, err := e.awaitState(ctx, s, func(st ServerState) bool { return st.Err == nil })
-	if err != nil || !state.serves() {
-		return err
+// checkNewServer waits until a new server runs, and reports whether it follows this ensemble within joinGrace. It
+// returns an error if the server belongs to another ensemble.
+func (e *Ensemble) checkNewServer(ctx context.Context, s serverlist.Server) (follows bool, err error) {
+	s = e.withClientPort(s)
+	if _, err := e.awaitState(ctx, s, func(st ServerState) bool { return st.Err == nil }); err != nil {
+		return false, err
 	}
-	return e.awaitFollower(ctx, s)
+	grace, cancel := context.WithTimeout(ctx, joinGrace)
+	defer cancel()
+	if _, late := e.awaitState(grace, s, ServerState.serves); late != nil && ctx.Err() == nil {
+		return false, nil
+	}
+	return true, e.awaitFollower(ctx, s)
 }
 
 // awaitState polls a server's state until the callback accepts it.
@@ -166,7 +299,10 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *
 		q = &wire.Reconfig{NewMembers: strings.TrimSpace(next.String())}
 	}
 	q.ConfigID = e.version
-	_, _, err := e.conn.Reconfig(ctx, q)
+	err := e.request(ctx, q)
+	if err == nil {
+		return e.followChange(ctx, next)
+	}
 	var code wire.ErrorCode
 	if !errors.As(err, &code) {
 		return err
@@ -177,10 +313,39 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *
 	return fmt.Errorf("%w: %s", err, advice[code])
 }
 
+// request sends a reconfig as the server's OS user if that is possible, and otherwise in the session.
+func (e *Ensemble) request(ctx context.Context, q *wire.Reconfig) error {
+	if e.ReconfigAsOwner != nil {
+		err := e.ReconfigAsOwner(ctx, q)
+		if !errors.Is(err, ErrNotOwner) && !errors.Is(err, wire.NoAuth) && !errors.Is(err, wire.ReconfigDisabled) {
+			return err
+		}
+	}
+	_, _, err := e.conn.Reconfig(ctx, q)
+	if errors.Is(err, wire.ReconfigDisabled) {
+		_, _, err = e.conn.Reconfig(ctx, q.ByOperator())
+	}
+	return err
+}
+
+// followChange reads the membership after a change, for the version on which a further change is conditional. A
+// removal ends the command, and may have removed the session's server or the leader, so it is not followed.
+func (e *Ensemble) followChange(ctx context.Context, next serverlist.Membership) error {
+	if len(next.Servers) < len(e.list.Servers) {
+		return nil
+	}
+	if err := e.refresh(ctx); err != nil {
+		return fmt.Errorf("the membership has changed, but cannot be read back: %w", err)
+	}
+	return nil
+}
+
+const becomeSuper = "run the command on a server as its user or root, with its zoo.cfg, or authenticate with --auth-file or --auth digest:super"
+
 // advice explains the error codes of a reconfig.
 var advice = map[wire.ErrorCode]string{
-	wire.ReconfigDisabled:   "set reconfigEnabled=true on all servers; all of them must run this version of Troupe",
-	wire.NoAuth:             "this needs write permission on /zookeeper/config: authenticate as the super user, with --auth-file or --auth digest:super",
+	wire.ReconfigDisabled:   "without reconfigEnabled=true, only a super user can change the membership, and the leader must run Troupe 0.3.0 or later: " + becomeSuper,
+	wire.NoAuth:             "this needs write permission on /zookeeper/config: " + becomeSuper,
 	wire.BadVersion:         "the membership was changed concurrently: see 'troupe ensemble members', and try again",
 	wire.NewConfigNoQuorum:  "a majority of the new voters must be running",
 	wire.ReconfigInProgress: "another membership change is in progress",

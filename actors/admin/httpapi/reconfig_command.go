@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// reconfig changes the membership on behalf of the caller. It uses a session with the caller's identities, so the
+// leader authorizes and audits the change as it does on the client port. The response field "result" is ZooKeeper's
+// error code, and 0 after a change.
+func (s *commandService) reconfig(q *query, o *object) {
+	params := q.URL.Query()
+	version, err := strconv.ParseInt(cmp.Or(params.Get("version"), "-1"), 16, 64)
+	if err != nil {
+		q.fail(o, http.StatusBadRequest, "the URL parameter version must be a configuration version in hexadecimal")
+		return
+	}
+	request := &wire.Reconfig{Joining: params.Get("joining"), Leaving: params.Get("leaving"), NewMembers: params.Get("members"), ConfigID: version}
+	if !s.o.Info.Config.Reconfig {
+		request = request.ByOperator()
+	}
+	err = s.withSession(q.Request, q.caller.IDs, func(ctx context.Context, c *client.Conn) error {
+		_, _, err := c.Reconfig(ctx, request)
+		return err
+	})
+	code, answered := errors.AsType[wire.ErrorCode](err)
+	if err != nil && (!answered || client.OutcomeUnknown(err)) {
+		q.fail(o, http.StatusServiceUnavailable, "the membership may or may not have changed: "+err.Error())
+		return
+	}
+	o.put("result", int(code))
+}
+
+// withSession calls use with a short-lived in-process session that has the identities of a request's caller.
+func (s *backend) withSession(r *http.Request, ids []wire.ID, use func(context.Context, *client.Conn) error) error {
+	ctx, cancel := context.WithTimeout(r.Context(), editTimeout)
+	defer cancel()
+	dial := func(context.Context, string) (net.Conn, error) {
+		return s.o.DialInProcess(origin(r), ids[1:]) // ids[0], the IP identity, is omitted because the server adds it
+	}
+	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSessionTimeout, Dial: dial})
+	if err != nil {
+		return err
+	}
+	err = use(ctx, c)
+	closing, cancelClosing := context.WithTimeout(ctx, 3*time.Second) // a server that has just been removed cannot close it
+	defer cancelClosing()
+	if err := c.Close(closing); err != nil {
+		s.o.Log.Warn().Str("code", "console_session_not_closed").Err(err).
+			Msg("cannot close the temporary session of an admin request; no action is needed, the session will expire")
+	}
+	return err
+}

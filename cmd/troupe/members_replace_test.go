@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers"
+)
+
+// startNewMember starts an empty server whose zoo.cfg has the given server.N lines, with its own in addition to or in
+// place of the line of that id. It returns its line, as 'troupe ensemble add' takes it.
+func startNewMember(t *testing.T, id int, serverLines string) (line string) {
+	t.Helper()
+	ports, err := servers.ReserveFreePorts(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	line = fmt.Sprintf("%d=127.0.0.1:%d:%d;%d", id, ports[0], ports[1], ports[2])
+	others := regexp.MustCompile(fmt.Sprintf(`(?m)^(server\.%d=|version=).*$`, id)).ReplaceAllString(serverLines, "")
+	config := filepath.Join(dir, "zoo.cfg")
+	for path, text := range map[string]string{
+		filepath.Join(dir, "myid"): fmt.Sprint(id),
+		config:                     strings.Join([]string{"dataDir=" + dir, "initLimit=10", "syncLimit=5", "admin.enableServer=false", longPeerTimeout, testSuper, others, "server." + line}, "\n"),
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Cleanup(func() {
+		if status, _, errs := do("stop", config); status != 0 { // in this process, because the test's context has ended
+			t.Error(errs)
+		}
+	})
+	expect(t, 0, "STARTED", "start", config)
+	return line
+}
+
+func TestMembers_OperatorChangesAStaticEnsembleWhileClientsCannot(t *testing.T) {
+	t.Parallel()
+	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{testSuper, "skipACL=yes", "admin.enableServer=false"}})
+	first, addr := configOf(e.Servers[0]), e.Servers[0].Addr
+	membership := func() string {
+		_, out, _ := command(t, "cli", "--server", addr, "config")
+		return out
+	}
+	for _, m := range commandJSON[memberList](t, 0, "ensemble", "members", first).Members {
+		if want := e.Servers[m.ID-1].Addr; !strings.HasSuffix(want, fmt.Sprint(":", m.ClientPort)) {
+			t.Errorf("server %d has client port %d, want that of %s", m.ID, m.ClientPort, want)
+		}
+	}
+	if err := e.Servers[1].Kill(); err != nil {
+		t.Fatal(err)
+	}
+	settled(t, e)
+	expect(t, 1, "was killed", "status", configOf(e.Servers[1]))
+
+	replacement := startNewMember(t, 2, membership())
+	expect(t, 1, "only a super user", "ensemble", "replace", replacement, "--server", addr)
+	expect(t, 0, "the new server serves", "ensemble", "replace", replacement, first)
+	wait.NoError(t, func() error {
+		if status, out, _ := command(t, "ensemble", "health", first); status != 0 {
+			return fmt.Errorf("not healthy: %s", out)
+		}
+		return nil
+	})
+	expect(t, 1, "disabled", "cli", "--server", addr, "--auth", "digest:super:test", "reconfig", "-remove", "3")
+
+	if os.Getenv("TROUPE_LONG") == "" {
+		return // the new voter first waits in vain to sync as a non-member
+	}
+	expect(t, 0, "server 4 has been added", "ensemble", "add", startNewMember(t, 4, membership()), "--server", addr, "--auth", "digest:super:test")
+	if list := membership(); strings.Count(list, "participant") != 4 {
+		t.Errorf("want four voters:\n%s", list)
+	}
+	expect(t, 0, "removed: 4", "ensemble", "remove", "4", first)
+}
