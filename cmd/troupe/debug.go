@@ -208,6 +208,7 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminCl
 	for _, command := range []string{"configuration", "servers", "server_stats", "environment", "connections", "watch_summary"} {
 		public = append(public, [2]string{command + ".json", admin.CommandPath(command)})
 	}
+	public = append(public, [2]string{"events.json", admin.CommandPath("events?scope=server")})
 	for i, one := range public {
 		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 		_, body, err := admin.GetUnauthenticated(ctx, one[1])

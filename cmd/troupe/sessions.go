@@ -29,6 +29,7 @@ cannot be undone. It needs all permissions on /, and is audited.
 
 const sessionsExample = `  troupe sessions zoo.cfg
   troupe sessions --server zoo1:2181 --client sasl:reports --json
+  troupe sessions zoo.cfg --owner-of /locks/report
   troupe sessions zoo.cfg --end 0x20000a3c41f0007`
 
 // sessionsResult is the output of 'troupe sessions --json'. Each server's answer has its fields total and sessions.
@@ -46,7 +47,7 @@ type sessionRow struct {
 
 func newSessions() *cobra.Command {
 	var t target
-	var client, end string
+	var client, end, ownerOf string
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:     "sessions",
@@ -55,8 +56,8 @@ func newSessions() *cobra.Command {
 		Example: sessionsExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ending := cmd.Flags().Changed("end")
-			if ending && (end == "" || client != "") {
-				return &usageError{errors.New("--end takes the id of one session, and cannot be combined with --client")}
+			if ending && (end == "" || client != "" || ownerOf != "") {
+				return &usageError{errors.New("--end takes the id of one session, and cannot be combined with --client or --owner-of")}
 			}
 			if err := t.open(cmd); err != nil {
 				return err
@@ -64,22 +65,31 @@ func newSessions() *cobra.Command {
 			if ending {
 				return endSession(cmd, &t, end, asJSON)
 			}
-			return listSessions(cmd, &t, client, asJSON)
+			filter := url.Values{"client": {client}}
+			if ownerOf != "" {
+				owner, err := ownerOfZnode(cmd.Context(), &t, ownerOf)
+				if err != nil {
+					return err
+				}
+				filter.Set("session", owner.String())
+			}
+			return listSessions(cmd, &t, filter, asJSON)
 		},
 	}
 	t.bind(cmd)
 	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
+	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, or owns this ephemeral znode")
 	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
-func listSessions(cmd *cobra.Command, t *target, client string, asJSON bool) error {
+func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool) error {
 	members, err := t.admins(cmd.Context())
 	if err != nil {
 		return err
 	}
-	answers, servers, err := askMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?client="+url.QueryEscape(client))
+	answers, servers, err := askMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
 	if err != nil {
 		return err
 	}
@@ -89,6 +99,13 @@ func listSessions(cmd *cobra.Command, t *target, client string, asJSON bool) err
 		for _, s := range a.Sessions {
 			r.Sessions = append(r.Sessions, sessionRow{s.SessionUsage, servers[i].ID})
 		}
+	}
+	if wanted := filter.Get("session"); wanted != "" {
+		r.Sessions = slices.DeleteFunc(r.Sessions, func(s sessionRow) bool { return s.Session != wanted }) // earlier releases ignore this filter
+		if len(r.Sessions) == 0 && filter.Get("client") == "" {                                            // its client is gone, or its server has not answered, but it still owns the znode
+			r.Sessions = []sessionRow{{SessionUsage: admission.SessionUsage{Session: wanted, Remote: "disconnected", Client: "-"}}}
+		}
+		r.Total = len(r.Sessions)
 	}
 	slices.SortStableFunc(r.Sessions, func(a, b sessionRow) int { return cmp.Compare(b.Requests, a.Requests) })
 	if asJSON {
@@ -151,4 +168,28 @@ func ownerOfSession(ctx context.Context, t *target, id string) *remote.AdminClie
 		}
 	}
 	return nil
+}
+
+// ownerOfZnode returns the session that holds a lock, or owns an ephemeral znode.
+func ownerOfZnode(ctx context.Context, t *target, path string) (wire.SessionID, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	admin, err := t.admin(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
+	var z struct {
+		Holder struct{ Session wire.SessionID }
+		Stat   struct {
+			Owner wire.SessionID `json:"ephemeral_owner"`
+		}
+	}
+	if err := admin.Command(ctx, http.MethodGet, "znode?limit=1&path="+url.QueryEscape(path), &z); err != nil {
+		return 0, err
+	}
+	if owner := cmp.Or(z.Stat.Owner, z.Holder.Session); owner != 0 {
+		return owner, nil
+	}
+	return 0, remote.Errorf(remote.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", printable(path))
 }

@@ -23,6 +23,8 @@ func (c *command) operation() string {
 	switch c.name {
 	case "end_session":
 		return endSessionOperation
+	case "force_leave":
+		return "forceLeave"
 	case "set_log_level":
 		return setLogLevelOperation
 	case "shed_connections":

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/events"
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/admin/monitor"
@@ -18,12 +19,15 @@ import (
 // commandService runs the admin commands, and four-letter words over HTTP.
 type commandService struct {
 	*backend
-	origins     *originPolicy
-	auth        *authService
-	queries     *overload.WorkerPool
-	snapshotMu  sync.Mutex // held while a snapshot is taken
-	walStreamMu sync.Mutex // held while the WAL is streamed
-	peerUsage   peerUsage
+	origins      *originPolicy
+	auth         *authService
+	queries      *overload.WorkerPool
+	snapshotMu   sync.Mutex // held while a snapshot is taken
+	walStreamMu  sync.Mutex // held while the WAL is streamed
+	peerUsage    peerUsage
+	history      *events.History
+	memberEvents *gatherer
+	gathering    *overload.WorkerPool // for slow requests, such as those that wait for other members, which must not delay the others
 	restorer
 }
 
@@ -98,6 +102,8 @@ var commands = []command{
 	{"dump", nil, lists, access.RightListPaths, (*commandService).dump},
 	{"end_session", nil, treeStats, access.RightControl, (*commandService).endSession},
 	{"environment", []string{"env", "envi"}, nothing, access.RightReadMetrics, (*commandService).environment},
+	{"events", nil, nothing, access.RightListPaths, (*commandService).listEvents},
+	{"export_subtree", nil, treeStats, access.RightReadZnode, (*commandService).exportSubtree},
 	{"finalize", nil, treeStats, access.RightControl, (*commandService).finalize},
 	{"force_leave", nil, nothing, access.RightControl, (*commandService).forceLeave},
 	{"get_trace_mask", []string{"gtmk"}, nothing, access.RightReadMetrics, (*commandService).traceMask},
@@ -113,6 +119,7 @@ var commands = []command{
 	{"monitor", []string{"mntr"}, nothing, access.RightReadMetrics, (*commandService).monitor},
 	{"observer_connection_stat_reset", []string{"orst"}, treeStats, access.RightResetStats, (*commandService).resetObservers},
 	{"observers", []string{"obsr"}, treeStats, access.RightReadMetrics, (*commandService).observers},
+	{"reconfig", nil, treeStats, access.RightControl, (*commandService).reconfig},
 	{"reload", nil, nothing, access.RightControl, (*commandService).reload},
 	{"restore", []string{"rest"}, treeStats, access.RightRestore, (*commandService).restore},
 	{"resume", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) {
@@ -166,6 +173,8 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.isBulkTransfer():
 		s.front.RunProtectedFromEviction(r, func() { s.command(w, r, c) })
+	case c.name == "events" && r.URL.Query().Get("scope") != "server", c.name == "export_subtree":
+		s.serve(w, r, s.gathering, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	default:
 		s.serve(w, r, s.queries, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/http"
 	"net/netip"
 	"strconv"
@@ -24,11 +23,14 @@ const editTimeout, editSessionTimeout = 10 * time.Second, 10 * time.Second
 
 // Routes of the console's backend.
 const (
-	loginPath   = console.Path + "/login"
-	logoutPath  = console.Path + "/logout"
-	nodePath    = console.Path + "/znode"
-	sizesPath   = console.Path + "/subtrees"
-	historyPath = console.Path + "/course"
+	loginPath       = console.Path + "/login"
+	logoutPath      = console.Path + "/logout"
+	nodePath        = console.Path + "/znode"
+	sizesPath       = console.Path + "/subtrees"
+	historyPath     = console.Path + "/course"
+	exportPath      = console.Path + "/export_subtree"
+	overviewPath    = console.Path + "/overview"
+	ownOverviewPath = console.Path + "/own_overview"
 )
 
 // consoleService is the console's backend: logins, znode edits, subtree sizes and the data of the charts.
@@ -39,11 +41,18 @@ type consoleService struct {
 	edits   *overload.WorkerPool
 	sizes   *sizeScanner
 	history *metricsHistory
+
+	gathering *overload.WorkerPool // see commandService.gathering
+	overviews map[string]*gatherer // by the keys of chartSpans
 }
 
-func newConsoleService(b *backend, origins *originPolicy, auth *authService) *consoleService {
-	return &consoleService{backend: b, origins: origins, auth: auth, edits: overload.NewWorkerPool(poolSize),
-		sizes: &sizeScanner{measure: b.o.MeasureSizes}, history: newMetricsHistory()}
+func newConsoleService(b *backend, origins *originPolicy, auth *authService, relay *relayService, gathering *overload.WorkerPool) *consoleService {
+	s := &consoleService{backend: b, origins: origins, auth: auth, edits: overload.NewWorkerPool(poolSize),
+		sizes: &sizeScanner{measure: b.o.MeasureSizes}, history: newMetricsHistory(), gathering: gathering, overviews: make(map[string]*gatherer)}
+	for minutes := range chartSpans {
+		s.overviews[minutes] = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?minutes=" + minutes}
+	}
+	return s
 }
 
 // serveConsoleAPI serves the console's backend routes. It returns false for any other request.
@@ -51,10 +60,13 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 	c := s.auth.connectionIdentity(r)
 	asked := map[string]http.HandlerFunc{
 		"GET " + loginPath: s.serveCurrentUser, "POST " + loginPath: s.logIn, "POST " + logoutPath: s.logOut,
-		"GET " + nodePath:    func(w http.ResponseWriter, r *http.Request) { s.showNode(w, r, c) },
-		"POST " + nodePath:   func(w http.ResponseWriter, r *http.Request) { s.change(w, r, c) },
-		"GET " + sizesPath:   func(w http.ResponseWriter, r *http.Request) { s.showSubtrees(w, r, c) },
-		"GET " + historyPath: s.serveHistory,
+		"GET " + nodePath:        func(w http.ResponseWriter, r *http.Request) { s.showNode(w, r, c) },
+		"POST " + nodePath:       func(w http.ResponseWriter, r *http.Request) { s.change(w, r, c) },
+		"GET " + sizesPath:       func(w http.ResponseWriter, r *http.Request) { s.showSubtrees(w, r, c) },
+		"GET " + historyPath:     s.serveHistory,
+		"GET " + exportPath:      func(w http.ResponseWriter, r *http.Request) { s.exportAs(w, r, c) },
+		"GET " + overviewPath:    s.serveOverview,
+		"GET " + ownOverviewPath: s.serveOwnOverview,
 	}[r.Method+" "+r.URL.Path]
 	if asked == nil {
 		return false
@@ -63,22 +75,28 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		refuse(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
 	}
-	if why := s.disabledBy(access.RightReadZnode); why != "" && (r.URL.Path == nodePath || r.URL.Path == sizesPath) {
+	readsZnodes := r.URL.Path == nodePath || r.URL.Path == exportPath
+	if why := s.disabledBy(access.RightReadZnode); why != "" && (readsZnodes || r.URL.Path == sizesPath) {
 		refuse(w, http.StatusServiceUnavailable, "off", why)
 		return true
 	}
 	most := int64(maxBody)
-	if r.URL.Path == nodePath {
+	if readsZnodes {
 		if !c.Authenticated {
 			refuse(w, http.StatusUnauthorized, "login", "log in first")
 			return true
 		}
-		if most += 2 * int64(s.o.Info.Config.JuteMaxBuffer); r.ContentLength > most { // allow for znode data encoded in base64
+		most += 2 * int64(s.o.Info.Config.JuteMaxBuffer) // allow for znode data encoded in base64
+		if r.ContentLength > most {
 			s.refuseSize(w)
 			return true
 		}
 	}
-	s.front.ServeInPool(w, r, most, s.edits, "", asked)
+	pool := s.edits
+	if r.URL.Path == overviewPath || r.URL.Path == exportPath {
+		pool = s.gathering
+	}
+	s.front.ServeInPool(w, r, most, pool, "", asked)
 	return true
 }
 
@@ -174,6 +192,15 @@ func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c acce
 	replyJSON(w, q.status, o)
 }
 
+// exportAs exports a subtree with the permissions of the user who has logged in.
+func (s *consoleService) exportAs(w http.ResponseWriter, r *http.Request, c access.Caller) {
+	q, o := &query{Request: r, out: w, status: http.StatusOK, caller: c}, object{}
+	s.export(q, &o)
+	if !q.sent {
+		replyJSON(w, q.status, o)
+	}
+}
+
 // permissionNames returns the names of the permissions in a mask, except read, for the web console.
 func permissionNames(may wire.Perm) (names []string) {
 	for _, one := range []struct {
@@ -236,29 +263,21 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 }
 
 func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids []wire.ID) error {
-	ctx, cancel := context.WithTimeout(r.Context(), editTimeout)
-	defer cancel()
-	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSessionTimeout,
-		Dial: func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids[1:]) }}) // ids[0], the IP identity, is omitted because the server adds it
-	if err != nil {
+	return s.withSession(r, ids, func(ctx context.Context, c *client.Conn) (err error) {
+		switch e.Do {
+		case "create":
+			err = s.create(ctx, c, e, ids)
+		case "set":
+			_, err = c.Set(ctx, e.Path, e.Data, e.Version)
+		case "acl":
+			_, err = c.SetACL(ctx, e.Path, acl, e.Version)
+		case "delete":
+			err = c.Delete(ctx, e.Path, e.Version)
+		default:
+			err = wire.BadArguments
+		}
 		return err
-	}
-	switch e.Do {
-	case "create":
-		err = s.create(ctx, c, e, ids)
-	case "set":
-		_, err = c.Set(ctx, e.Path, e.Data, e.Version)
-	case "acl":
-		_, err = c.SetACL(ctx, e.Path, acl, e.Version)
-	case "delete":
-		err = c.Delete(ctx, e.Path, e.Version)
-	default:
-		err = wire.BadArguments
-	}
-	if closing := c.Close(ctx); closing != nil {
-		s.o.Log.Warn().Str("code", "console_session_not_closed").Err(closing).Msg("cannot close the temporary session that the web console opened to edit a znode; no action is needed, the session will expire")
-	}
-	return err
+	})
 }
 
 // create creates a persistent znode for a console user, with the ACL of its parent.

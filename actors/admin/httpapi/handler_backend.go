@@ -9,9 +9,10 @@ import (
 // backend holds what all admin HTTP handlers share: access to the ZooKeeper server, and the overload-protected HTTP
 // server.
 type backend struct {
-	o     Options
-	tree  *treeStatsFetcher
-	front *overload.Server
+	o       Options
+	tree    *treeStatsFetcher
+	front   *overload.Server
+	listing sortedListing
 }
 
 func newBackend(o Options) *backend {

@@ -2,16 +2,16 @@ package httpapi
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-
-	"troupe/wire"
 )
 
 // sequenceOf returns the ten digits that the server appends to the name of a sequential znode, "" if a name has none.
 func sequenceOf(name string) string {
 	const digits = 10
-	if len(name) < digits || strings.Trim(name[len(name)-digits:], "0123456789") != "" {
+	if len(name) < digits || strings.ContainsFunc(name[len(name)-digits:], func(r rune) bool { return r < '0' || r > '9' }) {
 		return ""
 	}
 	return name[len(name)-digits:]
@@ -25,15 +25,28 @@ func sortChildren(names []string) {
 	})
 }
 
-// putHolder adds the current lock holder or elected leader to the response. In ZooKeeper's recipes, that is the session
-// which owns the ephemeral sequential child with the lowest number. children must be sorted by sortChildren. Nothing is
-// added if the first child is not ephemeral and sequential, or the caller may not read it.
-func (s *backend) putHolder(q *query, o *object, path string, children []string) {
-	if len(children) == 0 || sequenceOf(children[0]) == "" {
-		return
+var (
+	// lockName matches the children of the locks of Troupe, Curator, kazoo, go-zookeeper and ZooKeeper's own recipe.
+	// Being ephemeral and sequential is not enough: so are the members of a group or a service registry.
+	lockName = regexp.MustCompile(`((^|[-_.])r?lock[-_]*|__WRIT__|__READ__|^(read|write)-|^x-\d+-)\d{10}$`)
+	// readLockName matches the readers of a read-write lock, which hold it together.
+	readLockName = regexp.MustCompile(`(__rlock__|__READ__|^read-)\d{10}$`)
+	// semaphoreName captures the limit of Troupe's semaphore.
+	semaphoreName = regexp.MustCompile(`-limit(\d{1,9})-lock-\d{10}$`)
+)
+
+// lockHolders returns the children that hold a lock, or none if the znode is no lock. children must be sorted by
+// sortChildren.
+func lockHolders(children []string) []string {
+	if len(children) == 0 || !lockName.MatchString(children[0]) {
+		return nil
 	}
-	first, err := s.o.InspectZnode(strings.TrimSuffix(path, "/")+"/"+children[0], q.caller.IDs, treeTimeout)
-	if err == nil && first.Code == wire.OK && first.Stat.EphemeralOwner != 0 {
-		o.put("holder", object{{"name", children[0]}, {"session", int64(first.Stat.EphemeralOwner)}})
+	count := 1
+	if limit := semaphoreName.FindStringSubmatch(children[0]); limit != nil {
+		count, _ = strconv.Atoi(limit[1]) // at most nine digits
 	}
+	for readLockName.MatchString(children[0]) && count < min(len(children), maxChildren) && readLockName.MatchString(children[count]) {
+		count++
+	}
+	return children[:min(max(count, 1), len(children))]
 }

@@ -55,8 +55,8 @@ func (s *commandService) listServers(_ *query, o *object) {
 
 // putAutopilot adds whether automatic membership is paused, and its last change.
 func (s *commandService) putAutopilot(o *object) {
-	if in := s.o.Info.Metrics.Ensemble.Membership.Load(); in != nil {
-		l, _ := serverlist.Parse(in.Servers) // cannot fail: package config has formatted this membership
+	if s.o.Info.Metrics.Ensemble.Membership.Load() != nil {
+		l := s.activeMembership()
 		o.put("held", l.AutopilotPaused)
 		o.put("last_change", l.ChangeReason)
 	}
@@ -107,4 +107,14 @@ func consoleURL(one serverlist.Server, told string) any {
 func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// activeMembership returns the active membership, with the reason of its last change.
+func (s *backend) activeMembership() serverlist.Membership {
+	stored := s.o.Info.Metrics.Ensemble.Membership.Load()
+	if stored == nil {
+		return s.o.Info.Config.List()
+	}
+	l, _ := serverlist.Parse(stored.Servers) // cannot fail: package config has formatted this membership
+	return l
 }

@@ -13,8 +13,10 @@ import (
 const (
 	// sampleInterval is the time between two samples of the request counters. The console polls at the same rate.
 	sampleInterval = 2 * time.Second
-	// maxSamples is how many samples are kept: slightly more than the console draws.
-	maxSamples = 100
+	// maxSamples is how many samples are kept: those of the last hour.
+	maxSamples = int(time.Hour/sampleInterval) + 1
+	// recentSamples is how many of them serveHistory lists.
+	recentSamples = 100
 )
 
 // requestSample is a reading of the request counters.
@@ -26,7 +28,7 @@ type requestSample struct {
 	latency  []float64 // p50, p95 and p99 since the previous sample, in microseconds; NaN without requests
 }
 
-// metricsHistory keeps the last few minutes of request counter samples, so that the web console's charts have data as
+// metricsHistory keeps the last hour of request counter samples, so that the web console's charts have data as
 // soon as it opens.
 type metricsHistory struct {
 	mu      sync.Mutex
@@ -63,12 +65,12 @@ func (c *metricsHistory) add(l requestSample) {
 
 func (c *metricsHistory) close() { c.once.Do(func() { close(c.ended) }) }
 
-// serveHistory responds with the samples, each with its age.
+// serveHistory responds with the latest samples, each with its age.
 func (s *consoleService) serveHistory(w http.ResponseWriter, _ *http.Request) {
 	s.history.mu.Lock()
 	defer s.history.mu.Unlock()
 	samples := []object{}
-	for _, l := range s.history.samples {
+	for _, l := range s.history.samples[max(0, len(s.history.samples)-recentSamples):] {
 		one := object{{"ago_ms", time.Since(l.at).Milliseconds()}, {"requests", l.requests}, {"took_ms", float64(l.took) / 1000}, {"writes", l.writes}}
 		for i, name := range []string{"p50_ms", "p95_ms", "p99_ms"} {
 			if !math.IsNaN(l.latency[i]) {

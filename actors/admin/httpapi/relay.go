@@ -117,7 +117,7 @@ func isRelayable(method, path string) bool {
 		c := find(strings.TrimPrefix(path, relayedCommandsPath+"/"))
 		return c == nil || !c.isBulkTransfer()
 	}
-	return method == http.MethodGet && (under(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, historyPath}, path))
+	return method == http.MethodGet && (under(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
 }
 
 // send executes a request on a member, which may be this server.

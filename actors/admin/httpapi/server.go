@@ -84,11 +84,14 @@ func New(o Options) *Server {
 	s := &Server{backend: b, origins: &originPolicy{b}, prober: newProbeService(b), console: console.New(o.Info.Config.Admin.CommandURL),
 		queries: overload.NewWorkerPool(poolSize), probes: overload.NewWorkerPool(poolSize)}
 	s.auth = newAuthService(b, s.origins)
-	s.commands = &commandService{backend: b, origins: s.origins, auth: s.auth, queries: s.queries}
-	s.consoleAPI = newConsoleService(b, s.origins, s.auth)
+	s.relay = newRelayService(b, s.origins, s.auth, s.route)
+	gathering := overload.NewWorkerPool(poolSize)
+	s.commands = &commandService{backend: b, origins: s.origins, auth: s.auth, queries: s.queries, gathering: gathering,
+		history: b.openEventHistory(), memberEvents: &gatherer{backend: b, send: s.relay.send, url: relayedCommandsPath + "/events?scope=server"}}
+	s.consoleAPI = newConsoleService(b, s.origins, s.auth, s.relay, gathering)
 	s.debug = &debugService{backend: b, auth: s.auth}
 	s.metrics = s.exporter()
-	s.relay = newRelayService(b, s.origins, s.auth, s.route)
+	go s.consoleAPI.history.run(&o.Info.Metrics.Latency) // also without an admin port, for the charts of other members
 	if s.relay.network != nil {
 		s.relay.network.SetAdminHandler(s.relay)
 	}
@@ -97,14 +100,6 @@ func New(o Options) *Server {
 
 // Listen opens the admin port.
 func (s *Server) Listen() (net.Addr, error) {
-	at, err := s.listen()
-	if err == nil {
-		go s.consoleAPI.history.run(&s.o.Info.Metrics.Latency)
-	}
-	return at, err
-}
-
-func (s *Server) listen() (net.Addr, error) {
 	c := s.o.Info.Config.Admin
 	if c.HTTPS == nil {
 		return s.front.Listen(s.o.Info.Config.AdminBinding(), nil, s.route)
@@ -145,6 +140,10 @@ func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 func (s *Server) Close() {
 	s.consoleAPI.history.close()
 	s.front.Close()
+	if s.o.LogControl != nil {
+		s.o.LogControl.SetObserver(nil)
+	}
+	s.commands.history.Close()
 }
 
 // route passes a request to the handler for its path. A slash at the end matters: /commands/ruok/ is another command

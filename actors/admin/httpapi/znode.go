@@ -1,46 +1,185 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
 
+	"troupe/actors/admin/monitor"
+	"troupe/actors/data/tree/responder"
 	"troupe/wire"
 )
 
-// maxChildren limits the children listed in a response. Others can still be requested by path.
+// maxChildren limits the children in one response. The URL parameter offset pages through the others.
 const maxChildren = 1000
+
+var kindNames = map[wire.NodeKind]string{wire.Persistent: "persistent", wire.Ephemeral: "ephemeral", wire.Container: "container", wire.TTL: "ttl"}
+
+// treeInspector is the part of actors.Server that reads znodes for the admin API.
+type treeInspector interface {
+	Inspect(*responder.Inspect, time.Duration) (*responder.InspectResult, error)
+}
+
+// inspect reads a znode for a query's caller. After an error it fails the query, and returns nil.
+func (s *backend) inspect(q *query, o *object, m responder.Inspect) *responder.InspectResult {
+	tree, started := s.o.Info.ServerControl().(treeInspector)
+	if !started {
+		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
+		return nil
+	}
+	m.Auth = q.caller.IDs
+	found, err := tree.Inspect(&m, treeTimeout)
+	switch {
+	case err != nil:
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+	case found.Code == wire.NoNode:
+		q.fail(o, http.StatusNotFound, "there is no znode "+m.Path)
+	case found.Code != wire.OK:
+		q.fail(o, http.StatusForbidden, "Not authorized to read "+m.Path)
+	default:
+		return found
+	}
+	return nil
+}
 
 // znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read
 // permission on that znode, in addition to the command's access right.
 func (s *commandService) znode(q *query, o *object) { s.show(q, o) }
 
-// show adds the znode in the URL parameter "path" to the response. It returns the caller's permissions on that znode,
-// or 0 after putting an error into the response.
+// show adds the znode in the URL parameter "path" to the response, with the page of its children that the parameters
+// filter, offset and limit select. It returns the caller's permissions on that znode, or 0 after putting an error into
+// the response.
 func (s *backend) show(q *query, o *object) (may wire.Perm) {
-	path := q.URL.Query().Get("path")
-	if !wire.ValidKeeperPath(path) {
+	params := q.URL.Query()
+	path := params.Get("path")
+	offset, badOffset := strconv.Atoi(cmp.Or(params.Get("offset"), "0"))
+	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), strconv.Itoa(maxChildren)))
+	switch {
+	case !wire.ValidKeeperPath(path):
 		q.fail(o, http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
 		return 0
-	}
-	found, err := s.o.InspectZnode(path, q.caller.IDs, treeTimeout)
-	switch {
-	case err != nil:
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
-		return 0
-	case found.Code == wire.NoNode:
-		q.fail(o, http.StatusNotFound, "there is no znode "+path)
-		return 0
-	case found.Code != wire.OK:
-		q.fail(o, http.StatusForbidden, "Not authorized to read "+path)
+	case badOffset != nil || badLimit != nil || offset < 0 || limit < 1 || limit > maxChildren:
+		q.fail(o, http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
 		return 0
 	}
-	sortChildren(found.Children)
+	found, names := s.readWithSortedChildren(q, o, path)
+	if found == nil {
+		return 0
+	}
+	matching := filterNames(names, params.Get("filter"))
+	if offset >= len(matching) { // the page is gone, so show the last one
+		offset = max(len(matching)-1, 0) / limit * limit
+	}
+	page, holders := matching[offset:min(offset+limit, len(matching))], lockHolders(names)
+	summaries := s.inspect(q, o, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, holders[:min(len(holders), 1)])})
+	if summaries == nil {
+		return 0
+	}
 	o.put("path", path)
+	o.put("kind", kindNames[found.Kind])
 	o.put("data", found.Data) // binary data are encoded as base64
 	o.put("stat", stat(&found.Stat))
 	o.put("acl", showACL(found.ACL, found.Permissions))
-	o.put("children", found.Children[:min(len(found.Children), maxChildren)])
-	s.putHolder(q, o, path, found.Children)
+	o.put("children", page)
+	o.put("offset", offset)
+	o.put("matching", len(matching))
+	o.put("child_details", childDetails(page, summaries.Summaries, holders))
+	if len(holders) > 0 {
+		if owner := summaries.Summaries[len(page)].Stat.EphemeralOwner; owner != 0 {
+			o.put("holder", object{{"name", holders[0]}, {"session", int64(owner)}})
+		}
+	}
 	return found.Permissions
+}
+
+func filterNames(names []string, filter string) (matching []string) {
+	if filter == "" {
+		return names
+	}
+	filter = strings.ToLower(filter)
+	for _, name := range names {
+		if strings.Contains(strings.ToLower(name), filter) {
+			matching = append(matching, name)
+		}
+	}
+	return matching
+}
+
+// childDetails describes each child of a page. The object of a child that the caller may not read is empty.
+func childDetails(page []string, summaries []responder.ChildSummary, holders []string) []object {
+	all := make([]object, len(page))
+	for i, name := range page {
+		if c := summaries[i]; c.Code == wire.OK {
+			all[i] = object{{"kind", kindNames[c.Kind]}, {"data_length", int64(c.Stat.DataLength)}, {"num_children", int64(c.Stat.NumChildren)}}
+			if c.Kind == wire.Ephemeral && slices.Contains(holders, name) {
+				all[i].put("holds", true)
+			}
+		}
+	}
+	return all
+}
+
+// sortedListing caches the sorted children of the last large znode, which the console asks for again and again while
+// it follows changes. Copying a million names would delay clients, and sorting them takes a second.
+type sortedListing struct {
+	mu     sync.Mutex
+	path   string
+	pzxid  wire.Zxid
+	names  []string
+	expiry *time.Timer
+}
+
+// listingTTL is how long the cached listing outlives its last use.
+const listingTTL = 30 * time.Second
+
+func (l *sortedListing) get(path string, pzxid wire.Zxid) []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.names == nil || l.path != path || l.pzxid != pzxid {
+		return nil
+	}
+	l.expiry.Reset(listingTTL)
+	return l.names
+}
+
+func (l *sortedListing) put(path string, pzxid wire.Zxid, names []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.path, l.pzxid, l.names = path, pzxid, names
+	if l.expiry != nil {
+		l.expiry.Reset(listingTTL)
+		return
+	}
+	l.expiry = time.AfterFunc(listingTTL, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.names = nil
+	})
+}
+
+// readWithSortedChildren reads a znode, and returns its children in the order of sortChildren. The caller must not
+// modify the names. After an error it fails the query, and returns nil.
+func (s *backend) readWithSortedChildren(q *query, o *object, path string) (*responder.InspectResult, []string) {
+	found := s.inspect(q, o, responder.Inspect{Path: path, OmitChildren: true})
+	if found == nil || found.Stat.NumChildren == 0 {
+		return found, nil
+	}
+	if names := s.listing.get(path, found.Stat.Pzxid); len(names) == int(found.Stat.NumChildren) {
+		return found, names
+	}
+	found = s.inspect(q, o, responder.Inspect{Path: path})
+	if found == nil {
+		return nil, nil
+	}
+	sortChildren(found.Children)
+	if len(found.Children) > maxChildren {
+		s.listing.put(path, found.Stat.Pzxid, found.Children)
+	}
+	return found, found.Children
 }
 
 func stat(s *wire.Stat) (o object) {

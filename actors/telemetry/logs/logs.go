@@ -23,7 +23,8 @@ const (
 
 // Control changes a logger's level at run time, and keeps its most recent lines. It is safe for concurrent use.
 type Control struct {
-	level atomic.Int32
+	level    atomic.Int32
+	observer observer
 
 	mu     sync.Mutex
 	base   zerolog.Level // the permanent level, restored when a temporary level expires
@@ -39,7 +40,7 @@ func New(w io.Writer, level zerolog.Level) (zerolog.Logger, *Control) {
 	c.level.Store(int32(level))
 	// zerolog copies a logger's level into derived loggers, but shares its sampler. Filtering by level in the sampler
 	// therefore lets a change of level reach all derived loggers.
-	return zerolog.New(zerolog.MultiLevelWriter(c, w)).Level(zerolog.TraceLevel).Sample(c), c
+	return newLogger(c, w), c
 }
 
 // ParseLevel parses trace, debug, info, warn or error.
@@ -52,7 +53,7 @@ func ParseLevel(name string) (zerolog.Level, error) {
 	return 0, fmt.Errorf("the log level is %q; want trace, debug, info, warn or error", name)
 }
 
-// Sample implements zerolog.Sampler.
+// Sample reports whether the log includes lines of a level.
 func (c *Control) Sample(level zerolog.Level) bool { return int32(level) >= c.level.Load() }
 
 // Level returns the current log level and, if that level is temporary, when it expires.

@@ -3,6 +3,7 @@ package responder
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
@@ -31,6 +32,10 @@ type (
 		CheckUserInAnyACL bool
 		// CheckReadAll also asks whether the user may read every znode.
 		CheckReadAll bool
+		// OmitChildren leaves out the names of the children, which are expensive to copy if there are many.
+		OmitChildren bool
+		// Summarize has the names of the children whose summaries are wanted.
+		Summarize []string
 	}
 	// InspectResult is the reply to an admin API request for a znode (Inspect). It contains the znode if Code is OK.
 	InspectResult struct {
@@ -43,7 +48,11 @@ type (
 		ACL         []wire.ACL
 		// Permissions are the operations that Inspect.Auth may perform on the znode. Unlike in an ACL, PermDelete means
 		// deleting the znode itself, not its children.
-		Permissions wire.Perm
+		Permissions  wire.Perm
+		Kind         wire.NodeKind
+		TTL          time.Duration
+		NextSequence int32          // the number of the next sequential child
+		Summaries    []ChildSummary // one for each name in Inspect.Summarize
 	}
 )
 
@@ -62,8 +71,15 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	if children, f.Code = ins.view.stored(m.Path, wire.PermRead, m.Auth, &z); f.Code != wire.OK {
 		return f
 	}
-	names, _ := ins.tree.Children(m.Path)
-	f.Data, f.Stat, f.Children, f.ACL = bytes.Clone(z.Data), ins.view.stat(m.Path, &z, children), slices.Clone(names), *z.ACL
+	f.Data, f.Stat, f.ACL = bytes.Clone(z.Data), ins.view.stat(m.Path, &z, children), *z.ACL
+	f.Kind, f.NextSequence, f.Summaries = z.Kind, z.ChildrenCreated, ins.summarizeChildren(m)
+	if z.Kind == wire.TTL {
+		f.TTL = time.Duration(z.OwnerOrTTL) * time.Millisecond
+	}
+	if !m.OmitChildren {
+		names, _ := ins.tree.Children(m.Path)
+		f.Children = slices.Clone(names)
+	}
 	if ins.view.showsStaticConfig(m.Path, &z) {
 		f.Data = []byte(ins.view.config)
 	}

@@ -1,0 +1,101 @@
+package events
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"troupe/actors/config/serverlist"
+)
+
+// sentences has the text of each event code; %[1]d is the server. Other events have their log line's message as detail.
+var sentences = map[string]string{
+	codeStarted:        "server %[1]d started",
+	codeStartedUnclean: "server %[1]d started; its previous process had crashed or was killed",
+	codeStopped:        "server %[1]d was stopped",
+	codeUpgraded:       "server %[1]d runs another release",
+	codeDisconnected:   "the connection to server %[1]d was lost",
+	codeReconnected:    "server %[1]d is connected again",
+	codeUnavailable:    "server %[1]d has no leader, and accepts no writes",
+	codeServing:        "server %[1]d serves clients",
+
+	"membership_changed":            "the membership changed",
+	"cluster_version_raised":        "the upgrade was finalized, and the cluster version raised",
+	"leadership_transfer_requested": "an operator asked server %[1]d for a leadership transfer",
+	"step_down_requested":           "an operator asked server %[1]d to step down",
+	"sessions_expired":              "many sessions expired",
+
+	"memory_high":                "the memory of server %[1]d is nearly full",
+	"memory_full":                "the memory of server %[1]d is full",
+	"memory_recovered":           "server %[1]d has free memory again",
+	"writes_refused_memory_full": "writes that add data are refused, because no quorum has free memory",
+	"writes_accepted_again":      "writes that add data are accepted again",
+	"client_memory_refused":      "server %[1]d is low on memory, and refuses its largest client new watches and ephemerals",
+	"client_memory_evicted":      "server %[1]d is low on memory, and closed connections of its largest client",
+	"descriptors_evicted":        "server %[1]d is running out of file descriptors, and closed connections",
+	"descriptors_refused":        "server %[1]d is running out of file descriptors, and refused connections",
+	"slow_fsync":                 "the disk of server %[1]d is slow",
+	"slow_request":               "server %[1]d answers requests slowly",
+	"leader_disk_slow":           "the disk of the leader, server %[1]d, is much slower than the others",
+}
+
+// causes has the text of each cause; %[1]d is the previous leader.
+var causes = map[Cause]string{
+	CauseStartup:           "the servers had started without a leader",
+	CauseLeaderUnreachable: "the previous leader, server %[1]d, became unreachable",
+	CauseLeaderLostQuorum:  "the previous leader, server %[1]d, lost contact with its quorum",
+	CauseLeaderStopped:     "the previous leader, server %[1]d, was stopped",
+	CauseOperator:          "an operator moved the leadership away from server %[1]d",
+	CauseSlowDisk:          "the previous leader, server %[1]d, had a slow disk",
+	CauseHandover:          "the previous leader, server %[1]d, handed over",
+	CauseOther:             "the leadership of server %[1]d ended",
+}
+
+// describe returns an event's Text.
+func describe(e Event) string {
+	text, known := sentences[e.Code]
+	switch {
+	case e.Code == codeLeaderElected:
+		text = fmt.Sprintf("server %d was elected leader of epoch %d: %s", e.Server, e.Epoch, withServer(causes[e.Cause], int64(e.PreviousLeader)))
+	case known:
+		text = withServer(text, int64(e.Server))
+	default:
+		return fmt.Sprintf("server %d: %s", e.Server, e.Detail)
+	}
+	if e.Detail != "" {
+		text += " (" + e.Detail + ")"
+	}
+	switch {
+	case e.Kind == Expiry:
+		text += fmt.Sprintf(": %d sessions", e.Count)
+	case e.Count > 1:
+		text += fmt.Sprintf(", %d times", e.Count)
+	}
+	return text
+}
+
+func withServer(format string, id int64) string {
+	return strings.ReplaceAll(format, "%[1]d", fmt.Sprint(id))
+}
+
+// diffMembership describes a membership change with server.N lines: + for a new line, and - for a removed server.
+func diffMembership(before, after serverlist.Membership) string {
+	var changes []string
+	for _, s := range before.SortedByID() {
+		if !slices.ContainsFunc(after.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
+			changes = append(changes, fmt.Sprintf("-server.%d", s.ID))
+		}
+	}
+	for _, s := range after.SortedByID() {
+		same := func(o serverlist.Server) bool {
+			return o.ID == s.ID && o.Role == s.Role && o.QuorumAddress() == s.QuorumAddress()
+		}
+		if !slices.ContainsFunc(before.Servers, same) {
+			changes = append(changes, fmt.Sprintf("+server.%d=%s:%v", s.ID, s.QuorumAddress(), s.Role))
+		}
+	}
+	if after.ChangeReason != "" && after.ChangeReason != before.ChangeReason {
+		changes = append(changes, after.ChangeReason)
+	}
+	return strings.Join(changes, "; ")
+}

@@ -1,0 +1,142 @@
+package events
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"troupe/wire"
+)
+
+const (
+	// fileName is beside the server's data files, not among them, so that a repair or a restore keeps the history.
+	fileName = "troupe_server.events"
+	// maxFileBytes is well above a full history.
+	maxFileBytes = 8 << 20
+	// observeInterval is also the least time between two writes of the file.
+	observeInterval = 500 * time.Millisecond
+	// closeTimeout keeps a hung disk from delaying a shutdown.
+	closeTimeout = time.Second
+)
+
+// Options are the dependencies of a History.
+type Options struct {
+	Self    wire.ServerID
+	DataDir string // "" keeps the history in memory only
+	Observe func() Observation
+	Log     zerolog.Logger
+}
+
+// History drives a Recorder, and stores its events. It is safe for concurrent use.
+type History struct {
+	o             Options
+	closing, done chan struct{}
+	closeOnce     sync.Once
+
+	mu       sync.Mutex
+	recorder *Recorder
+}
+
+// Open continues the history in a data directory, until Close is called.
+func Open(o Options) *History {
+	h := &History{o: o, closing: make(chan struct{}), done: make(chan struct{})}
+	earlier, err := h.read()
+	if err != nil {
+		o.Log.Warn().Str("code", "event_history_unreadable").Err(err).Msg("cannot read the event history, so it starts empty")
+	}
+	h.recorder = NewRecorder(o.Self, earlier)
+	h.recorder.Observe(time.Now(), o.Observe())
+	go h.run()
+	return h
+}
+
+// OnLogLine handles a line of the server's log. It does not wait for the disk.
+func (h *History) OnLogLine(at time.Time, line []byte) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.recorder.OnLogLine(at, line)
+}
+
+// Events returns the history, the oldest event first.
+func (h *History) Events() []Event {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.recorder.Events()
+}
+
+// Close stores the last events.
+func (h *History) Close() {
+	h.closeOnce.Do(func() { close(h.closing) })
+	select {
+	case <-h.done:
+	case <-time.After(closeTimeout):
+	}
+}
+
+func (h *History) run() {
+	defer close(h.done)
+	ticks := time.NewTicker(observeInterval)
+	defer ticks.Stop()
+	failing := false
+	for last := false; !last; {
+		select {
+		case <-ticks.C:
+		case <-h.closing:
+			last = true
+		}
+		observation := h.o.Observe()
+		h.mu.Lock()
+		h.recorder.Observe(time.Now(), observation)
+		changed := h.recorder.changed
+		h.recorder.changed = false
+		h.mu.Unlock()
+		if !changed && !(failing && last) {
+			continue
+		}
+		err := h.write(h.Events())
+		if err != nil && !failing {
+			h.o.Log.Warn().Str("code", "event_history_not_stored").Err(err).Msg("cannot store the event history; its latest events are lost at a restart")
+		}
+		failing = err != nil
+	}
+}
+
+func (h *History) read() (all []Event, err error) {
+	if h.o.DataDir == "" {
+		return nil, nil
+	}
+	f, err := os.Open(filepath.Join(h.o.DataDir, fileName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if err := json.NewDecoder(io.LimitReader(f, maxFileBytes)).Decode(&all); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+func (h *History) write(all []Event) error {
+	if h.o.DataDir == "" {
+		return nil
+	}
+	path := filepath.Join(h.o.DataDir, fileName)
+	f, err := os.OpenFile(path+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(json.NewEncoder(f).Encode(all), f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return os.Rename(f.Name(), path)
+}

@@ -1,0 +1,95 @@
+package events
+
+import (
+	"slices"
+	"time"
+
+	"troupe/wire"
+)
+
+// sameEventWindow is how far apart two servers' reports of one event may be, including the skew of their clocks.
+const sameEventWindow = 15 * time.Second
+
+// Merge combines the histories of several servers, the oldest event first. An event that several servers have reported
+// appears once, at the earliest time.
+func Merge(histories ...[]Event) []Event {
+	all := slices.Concat(histories...)
+	slices.SortStableFunc(all, func(a, b Event) int { return a.Time.Compare(b.Time) })
+	merged, byKey := make([]Event, 0, len(all)), make(map[string]int)
+	for _, e := range all {
+		i, seen := byKey[e.Key]
+		if !seen || overlaps(merged[i].ReportedBy, e.ReportedBy) { // a key recurs after a restore
+			i = findSameLinkEvent(merged, e)
+		}
+		if i >= 0 {
+			merged[i] = combine(merged[i], e)
+			continue
+		}
+		if e.Key != "" {
+			byKey[e.Key] = len(merged)
+		}
+		merged = append(merged, e)
+	}
+	for i := range merged {
+		if merged[i].Cause == CauseHandover {
+			explainHandover(&merged[i], merged[:i])
+		}
+	}
+	return merged
+}
+
+func overlaps(a, b []wire.ServerID) bool {
+	return slices.ContainsFunc(a, func(id wire.ServerID) bool { return slices.Contains(b, id) })
+}
+
+// findSameLinkEvent returns the index of another server's report of the same lost or restored connection, or -1.
+func findSameLinkEvent(earlier []Event, e Event) int {
+	if e.Code != codeDisconnected && e.Code != codeReconnected {
+		return -1
+	}
+	for i := len(earlier) - 1; i >= 0 && e.Time.Sub(earlier[i].Time) < sameEventWindow; i-- {
+		if o := earlier[i]; o.Code == e.Code && o.Server == e.Server && !overlaps(o.ReportedBy, e.ReportedBy) {
+			return i
+		}
+	}
+	return -1
+}
+
+// combine joins two reports of one event. It keeps the first one's time.
+func combine(first, second Event) Event {
+	best := first
+	if causeRank(second) > causeRank(first) {
+		best = second
+	}
+	best.Time, best.ReportedBy = first.Time, slices.Sorted(slices.Values(slices.Concat(first.ReportedBy, second.ReportedBy)))
+	return best
+}
+
+// causeRank says how well a report knows an election's cause. The previous leader knows best. A server that was
+// partitioned reports only its own view, so the new leader comes next.
+func causeRank(e Event) int {
+	switch {
+	case e.Cause == "" || e.Cause == CauseStartup:
+		return 0
+	case slices.Contains(e.ReportedBy, e.PreviousLeader):
+		return 3
+	case slices.Contains(e.ReportedBy, e.Server):
+		return 2
+	}
+	return 1
+}
+
+// explainHandover refines the cause of a planned step-down by what any server has recorded just before.
+func explainHandover(election *Event, before []Event) {
+	for i := len(before) - 1; i >= 0 && election.Time.Sub(before[i].Time) < intentWindow && before[i].Code != codeLeaderElected; i-- {
+		cause := intentByCode[before[i].Code]
+		if before[i].Code == codeStopped && before[i].Server == election.PreviousLeader {
+			cause = CauseLeaderStopped
+		}
+		if cause != "" {
+			election.Cause = cause
+			election.Text = describe(*election)
+			return
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"troupe/actors/admin/events"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+const (
+	// gatherTimeout is how long a member may take to contribute to an ensemble-wide response.
+	gatherTimeout = 3 * time.Second
+	// gatherTTL is how long the members' contributions are reused, so that callers cannot flood them through this server.
+	gatherTTL = time.Second
+)
+
+// contribution is one member's part of an ensemble-wide response. The JSON names are part of the admin API.
+type contribution struct {
+	ID    wire.ServerID `json:"id"`
+	Error string        `json:"error,omitempty"` // why the member is not included
+	body  []byte
+}
+
+// gatherer requests a public route from all members.
+type gatherer struct {
+	*backend
+	send func(context.Context, wire.ServerID, peermsg.AdminRequest) peermsg.AdminResponse
+	url  string
+
+	mu   sync.Mutex
+	at   time.Time
+	last []contribution
+}
+
+// gather returns the members' responses. The caller must not modify them.
+func (g *gatherer) gather() []contribution {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if time.Since(g.at) < gatherTTL {
+		return g.last
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), gatherTimeout)
+	defer cancel()
+	ids := []wire.ServerID{g.ownID()}
+	for _, s := range g.o.Info.ActiveConfig().OtherServers() {
+		ids = append(ids, s.ID)
+	}
+	slices.Sort(ids)
+	all := make([]contribution, len(ids))
+	var asking sync.WaitGroup
+	for i, id := range ids {
+		asking.Go(func() {
+			// This server asks on its own behalf, so members without an admin port contribute too.
+			r := g.send(ctx, id, peermsg.AdminRequest{Method: http.MethodGet, URL: g.url, IDs: []wire.ID{{Scheme: "ip"}, ownerID}, Authenticated: true})
+			all[i] = contribution{ID: id, body: r.Body}
+			if err := responseError(r); err != nil {
+				all[i] = contribution{ID: id, Error: err.Error()}
+			}
+		})
+	}
+	asking.Wait()
+	g.at, g.last = time.Now(), all
+	return all
+}
+
+func responseError(r peermsg.AdminResponse) error {
+	var answer struct{ Error string }
+	if err := json.Unmarshal(r.Body, &answer); err != nil || answer.Error != "" || r.Status != http.StatusOK {
+		return errors.New(cmp.Or(answer.Error, http.StatusText(r.Status)))
+	}
+	return nil
+}
+
+// openEventHistory starts recording this server's events.
+func (s *backend) openEventHistory() *events.History {
+	f := s.o.Info
+	o := events.Options{Self: s.ownID(), Log: s.o.Log, Observe: func() events.Observation {
+		cfg := f.ActiveConfig()
+		return events.Observation{Membership: s.activeMembership(), MembershipVersion: cfg.Version, HasLeader: f.HasQuorum(), LeaderlessReason: f.Metrics.StatusText()}
+	}}
+	if s.o.LogControl == nil { // the log belongs to an embedding program, so there is little to record
+		return events.Open(o)
+	}
+	o.DataDir = f.Config.DataDir
+	h := events.Open(o)
+	s.o.LogControl.SetObserver(h.OnLogLine)
+	return h
+}
+
+// listEvents answers with the event history of the ensemble or, with scope=server, of this server.
+func (s *commandService) listEvents(q *query, o *object) {
+	params := q.URL.Query()
+	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), "100000"))
+	since, badSince := time.ParseDuration(cmp.Or(params.Get("since"), "0"))
+	kind, scope := events.Kind(params.Get("kind")), cmp.Or(params.Get("scope"), "ensemble")
+	switch {
+	case badLimit != nil || limit < 1:
+		q.fail(o, http.StatusBadRequest, "the URL parameter limit must be a positive number")
+		return
+	case badSince != nil || since < 0:
+		q.fail(o, http.StatusBadRequest, "the URL parameter since must be a duration, such as 30m")
+		return
+	case kind != "" && !slices.Contains(events.Kinds, kind):
+		q.fail(o, http.StatusBadRequest, "the URL parameter kind must be election, member, repair, upgrade, overload or expiry")
+		return
+	case scope != "ensemble" && scope != "server":
+		q.fail(o, http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
+		return
+	}
+	servers, all := []contribution{{ID: s.ownID()}}, s.history.Events()
+	if scope == "ensemble" {
+		servers = s.memberEvents.gather()
+		histories := make([][]events.Event, len(servers))
+		for i, c := range servers {
+			var answer struct{ Events []events.Event }
+			if json.Unmarshal(c.body, &answer) == nil { // a member with an error has no body
+				histories[i] = answer.Events
+			}
+		}
+		all = events.Merge(histories...)
+	}
+	all = slices.DeleteFunc(all, func(e events.Event) bool {
+		return kind != "" && e.Kind != kind || since > 0 && time.Since(e.Time) > since
+	})
+	o.put("servers", servers)
+	o.put("total", len(all))
+	o.put("events", append([]events.Event{}, all[max(0, len(all)-limit):]...))
+}

@@ -1,0 +1,105 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/data/tree/znode"
+	"troupe/wire"
+)
+
+// An export through the admin server is built in memory, so it is limited. 'troupe export' has no limit.
+const (
+	maxExportBytes = 16 << 20
+	maxExportTime  = 10 * time.Second
+)
+
+// exportSubtree answers the admin command "export_subtree".
+func (s *commandService) exportSubtree(q *query, o *object) { s.export(q, o) }
+
+// export responds with the subtree in the URL parameter "path", in the format that 'troupe import' reads. Like
+// 'troupe export', it fails rather than leave out what the caller may not read.
+func (s *backend) export(q *query, o *object) {
+	root := q.URL.Query().Get("path")
+	if !wire.ValidKeeperPath(root) || isSystemPath(root) {
+		q.fail(o, http.StatusBadRequest, "the path is invalid, or is reserved for the server")
+		return
+	}
+	var out bytes.Buffer
+	out.WriteString("# Troupe subtree export\n")
+	for stack, began := []string{root}, time.Now(); len(stack) > 0; {
+		path := stack[len(stack)-1]
+		stack = stack[:len(stack)-1]
+		var failure object
+		found := s.inspect(q, &failure, responder.Inspect{Path: path})
+		switch {
+		case found == nil && q.status == http.StatusNotFound && path != root: // deleted meanwhile
+			continue
+		case found == nil:
+			*o = append(*o, failure...)
+			return
+		case found.Permissions&wire.PermAdmin == 0 && !slices.Equal(found.ACL, znode.MaskACL(found.ACL)):
+			q.fail(o, http.StatusForbidden, "Not authorized to read the password hashes in the ACL of "+path)
+			return
+		}
+		writeExportedZnode(&out, path, found)
+		if out.Len() > maxExportBytes || time.Since(began) > maxExportTime {
+			q.fail(o, http.StatusRequestEntityTooLarge, "the subtree is too large for an export over HTTP: use 'troupe export'")
+			return
+		}
+		slices.Sort(found.Children)
+		for _, name := range slices.Backward(found.Children) {
+			if child := strings.TrimSuffix(path, "/") + "/" + name; !isSystemPath(child) {
+				stack = append(stack, child)
+			}
+		}
+	}
+	out.WriteString("# End of export\n")
+	q.out.Header().Set("Content-Type", "application/yaml")
+	overload.WriteResponse(q.out, http.StatusOK, out.Bytes())
+	q.sent = true
+}
+
+func isSystemPath(path string) bool {
+	return under(path, "/zookeeper") || znode.IsKeeperVirtualPath(path)
+}
+
+// writeExportedZnode quotes every text, since Go's string escapes are valid in YAML.
+func writeExportedZnode(out *bytes.Buffer, path string, z *responder.InspectResult) {
+	const maxImplicitKey = 1000 // YAML limits a key without "? " to 1,024 characters
+	quote := func(text string) string { return strings.ReplaceAll(strconv.Quote(text), "\ufffd", `\ufffd`) }
+	if key := quote(path); len(key) > maxImplicitKey {
+		fmt.Fprintf(out, "? %s\n:\n", key)
+	} else {
+		fmt.Fprintf(out, "%s:\n", key)
+	}
+	if z.Kind != wire.Persistent {
+		fmt.Fprintf(out, "  kind: %s\n", kindNames[z.Kind])
+	}
+	if z.Kind == wire.TTL {
+		fmt.Fprintf(out, "  ttl: %v\n", z.TTL)
+	}
+	out.WriteString("  acl:\n")
+	for _, a := range z.ACL {
+		fmt.Fprintf(out, "    - %s\n", quote(a.ID.Scheme+":"+a.ID.ID+":"+a.Perms.Letters()))
+	}
+	if z.NextSequence > 0 {
+		fmt.Fprintf(out, "  sequence: %d\n", z.NextSequence)
+	}
+	switch {
+	case z.Data == nil:
+	case utf8.Valid(z.Data):
+		fmt.Fprintf(out, "  data: %s\n", quote(string(z.Data)))
+	default:
+		fmt.Fprintf(out, "  base64: %q\n", base64.StdEncoding.EncodeToString(z.Data))
+	}
+}

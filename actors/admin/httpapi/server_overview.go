@@ -1,0 +1,113 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"math"
+	"net/http"
+	"time"
+
+	"troupe/actors/data/memory"
+	"troupe/persistence"
+)
+
+// A chartSpan is a time range of the console's charts.
+type chartSpan struct {
+	length time.Duration
+	points int
+}
+
+// chartSpans has the ranges by the value of the URL parameter "minutes". A point covers at least two samples.
+var chartSpans = map[string]chartSpan{"5": {5 * time.Minute, 60}, "60": {time.Hour, 120}}
+
+// chartPoint has a server's request rates over one interval, and the highest latency percentiles of its samples.
+type chartPoint struct {
+	Reads  float64  `json:"reads"`
+	Writes float64  `json:"writes"`
+	P50    *float64 `json:"p50_ms"`
+	P99    *float64 `json:"p99_ms"`
+
+	seconds float64
+}
+
+// points returns the chart of a span, the latest interval first. An interval without a sample is nil.
+func (c *metricsHistory) points(span chartSpan, now time.Time) []*chartPoint {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := make([]*chartPoint, span.points)
+	for i := 1; i < len(c.samples); i++ {
+		before, sample := c.samples[i-1], c.samples[i]
+		index := int(now.Sub(sample.at) / (span.length / time.Duration(span.points)))
+		if index < 0 || index >= len(all) || sample.requests < before.requests { // the counters were reset
+			continue
+		}
+		if all[index] == nil {
+			all[index] = new(chartPoint)
+		}
+		p, writes := all[index], sample.writes-before.writes
+		p.Writes += float64(max(writes, 0))
+		p.Reads += float64(max(sample.requests-before.requests-writes, 0))
+		p.seconds += sample.at.Sub(before.at).Seconds()
+		p.P50, p.P99 = higherMillis(p.P50, sample.latency[0]), higherMillis(p.P99, sample.latency[2])
+	}
+	for _, p := range all {
+		if p != nil {
+			p.Reads, p.Writes = roundRate(p.Reads/p.seconds), roundRate(p.Writes/p.seconds)
+		}
+	}
+	return all
+}
+
+func roundRate(perSecond float64) float64 { return math.Round(perSecond*100) / 100 }
+
+func higherMillis(millis *float64, micros float64) *float64 {
+	if math.IsNaN(micros) || millis != nil && *millis >= micros/1000 {
+		return millis
+	}
+	return new(micros / 1000)
+}
+
+// serveOwnOverview responds with this server's load, memory, disk and chart.
+func (s *consoleService) serveOwnOverview(w http.ResponseWriter, r *http.Request) {
+	span, known := chartSpans[r.URL.Query().Get("minutes")]
+	if !known {
+		refuse(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
+		return
+	}
+	f, now := s.o.Info, time.Now()
+	host := f.Host()
+	o := object{{"step_ms", (span.length / time.Duration(span.points)).Milliseconds()}, {"points", s.history.points(span, now)},
+		{"memory_bytes", memory.UsedBytes()}, {"memory_limit_bytes", host.MemoryMax}, {"data_bytes", host.DataDirSize}}
+	if f.Config.LogDir() != f.Config.StateDir() {
+		o[len(o)-1].value = host.DataDirSize + host.LogDirSize
+	}
+	if latest := s.history.points(chartSpan{3 * sampleInterval, 1}, now)[0]; latest != nil {
+		o.put("requests_per_second", latest.Reads+latest.Writes)
+	}
+	if c := f.ClientControl(); c != nil {
+		o.put("sessions", len(c.Admission().Sessions()))
+	}
+	dataFree, dataErr := persistence.FreeBytes(f.Config.StateDir())
+	logFree, logErr := persistence.FreeBytes(f.Config.LogDir())
+	if free := min(dataFree, logFree); dataErr == nil && logErr == nil && free != math.MaxInt64 {
+		o.put("disk_free_bytes", free)
+	}
+	replyJSON(w, http.StatusOK, o)
+}
+
+// serveOverview responds with the overview of every member.
+func (s *consoleService) serveOverview(w http.ResponseWriter, r *http.Request) {
+	g := s.overviews[r.URL.Query().Get("minutes")]
+	if g == nil {
+		refuse(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
+		return
+	}
+	var members []object
+	for _, c := range g.gather() {
+		if c.Error != "" {
+			members = append(members, object{{"id", int64(c.ID)}, {"missing", c.Error}})
+		} else {
+			members = append(members, object{{"id", int64(c.ID)}, {"overview", json.RawMessage(c.body)}})
+		}
+	}
+	replyJSON(w, http.StatusOK, object{{"servers", members}})
+}
