@@ -76,7 +76,7 @@ func (p *pipeline) applyBacklogFull() bool {
 // waitForGroupCommit reports whether the pending batch should wait for more requests even though no batch is in flight:
 // see commitDelay.
 func (p *pipeline) waitForGroupCommit(out *[]Effect) bool {
-	if len(p.inFlight) > 0 || p.phase != broadcasting {
+	if len(p.inFlight) > 0 || p.phase != broadcasting || p.network.dominates() {
 		return false
 	}
 	n := 0
@@ -134,6 +134,7 @@ func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 	}
 	p.tail = append(p.tail, b)
 	p.inFlight = append(p.inFlight, b.Last())
+	p.network.onSent(b.Last(), p.now)
 	if p.standalone() {
 		p.window = window{low: p.proposed}
 	} else {

@@ -327,6 +327,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 // and tells the learners what is committed.
 func (l *Leader) onFlush(out []Effect) []Effect {
 	l.version.raise() // check on every flush, because a member may be down again by the next request
+	l.pipeline.network.observe(l.pipeline.durable, l.pipeline.committed, l.now)
 	if !l.pipeline.full() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
 		out = l.pipeline.seal(out)
 	}

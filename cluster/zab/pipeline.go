@@ -35,6 +35,7 @@ type pipeline struct {
 	pendingBatch *Batch      // records that have a zxid, and have not been sent or logged yet
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
+	network      networkDelay
 	stalled      []Event // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
 	state        state   // cluster version and membership as of the last record applied
 	packer       *schema.Packer
@@ -72,11 +73,17 @@ func (p *pipeline) openBatch() {
 // full reports whether the pending batch should wait because enough batches are in flight. A log writes batches
 // serially, and each batch costs every server several messages. So a request at an idle leader is sent at once, and
 // requests that arrive meanwhile share the next batch. A large pending batch is sent early to keep the disks busy.
+// If the learners are far away, only the batches that the local log is still writing count: see networkDelay.
 func (p *pipeline) full() bool {
 	if p.pendingBatch == nil {
 		return false
 	}
-	switch n := len(p.pendingBatch.Records); len(p.inFlight) {
+	busy := len(p.inFlight)
+	if p.network.dominates() {
+		logged, _ := slices.BinarySearch(p.inFlight, p.durable+1)
+		busy -= logged
+	}
+	switch n := len(p.pendingBatch.Records); busy {
 	case 0:
 		return false
 	case 1:

@@ -1,0 +1,54 @@
+package zab
+
+import (
+	"testing"
+	"time"
+
+	"troupe/wire/peermsg"
+)
+
+// TestLeader_BatchWaitsForThePreviousCommitOnlyIfServersAreClose also checks that the leader follows changes of the delay.
+func TestLeader_BatchWaitsForThePreviousCommitOnlyIfServersAreClose(t *testing.T) {
+	const fsync = 300 * time.Microsecond
+	p := history(5, 5)
+	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
+	now := time.Second
+	proposes := func() bool { return firstEffect[Append](r.step(Flush{Now: now}).out) != nil }
+	logAll := func() {
+		now += fsync
+		r.step(Logged{r.l.pipeline.sealed()})
+	}
+	commitAll := func(roundTrip time.Duration) {
+		now += roundTrip
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.sealed()})
+		proposes()
+	}
+	for _, c := range []struct {
+		roundTrip time.Duration
+		overlaps  bool
+	}{{100 * time.Microsecond, false}, {20 * time.Millisecond, true}, {time.Millisecond, true}, {100 * time.Microsecond, false}} {
+		for range maxDistanceScore {
+			r.step(submit(1))
+			proposes()
+			logAll()
+			proposes()
+			commitAll(c.roundTrip)
+		}
+		r.step(submit(1))
+		if !proposes() {
+			t.Fatalf("round trip %v: an idle leader does not propose", c.roundTrip)
+		}
+		r.step(submit(1))
+		if proposes() {
+			t.Errorf("round trip %v: a second batch was proposed while the log was writing the first", c.roundTrip)
+		}
+		logAll()
+		if got := proposes(); got != c.overlaps {
+			t.Errorf("round trip %v: a second batch was proposed before the first was committed: %v, want %v", c.roundTrip, got, c.overlaps)
+		}
+		for range 2 {
+			logAll()
+			commitAll(c.roundTrip)
+		}
+	}
+}
