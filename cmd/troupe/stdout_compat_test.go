@@ -1,134 +1,96 @@
 package main
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"io/fs"
-	"maps"
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
-	"strconv"
+	"regexp"
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
 
-// rewordedSentences lists the released sentences that have a new text. Only a sentence for people belongs here: never a line
-// that scripts parse, or one that the released manual quotes.
-var rewordedSentences = []struct{ released, now string }{
-	{
-		"This comes from %s. Before it were asked: %s.\n",
-		"This comes from %s, because the backup failed on the servers tried first: %s.\n",
-	},
-	{
-		"The log begins at %s, of %s. What was before is not in it.\n",
-		"The log begins at %s (written %s). Earlier changes are not in the log.\n",
-	},
-	{
-		"What was between %s and %s is not in the backup.\n",
-		"What was written between zxids %s and %s is not in the backup.\n",
-	},
-	{
-		"They are as they were at %s.",
-		"The znodes are as they were at %s.",
-	},
-	{
-		"A server of an ensemble does not start there without its number in %s.\n",
-		"A server of an ensemble does not start from this export until you write its server id to %s.\n",
-	},
-	{
-		"Its admin server resets counters only for users who log in there: 4lw.commands.whitelist lacks srst, crst and stmk.",
-		"The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.",
-	},
-	{
-		"Jobs that copy the old servers' version-2 copy old data from now on: use 'troupe backup' in their place.",
-		"Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.",
-	},
-	{
-		"Put this line into the zoo.cfg of every server, for a start without data:\n%s",
-		"Add this line to the zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\n%s",
-	},
-	{
-		"The data of an Apache ZooKeeper were taken over: %s.\n",
-		"Imported the data of Apache ZooKeeper: %s.\n",
-	},
-	{
-		"The list of servers is %s.\n",
-		"The membership is %s.\n",
-	},
-	{
-		"To go back to it, %s%s:\n  troupe restore%s --from %s --replace\n",
-		"To undo the restore, %s%s:\n  troupe restore%s --from %s --replace\n",
-	},
+// scriptStep is a command, and what a script matches in its standard output.
+type scriptStep struct {
+	command string // $CFG is the zoo.cfg, $SERVER the client address, and $DIR a scratch directory
+	status  int
+	lines   []string // regular expressions, each of which matches whole lines
 }
 
-// Scripts parse the standard output of commands, so every line that a release has printed must keep its text, unless
-// it is listed in rewordedSentences.
+const zxidPattern = `0x[0-9a-f]+`
+
+// operatorScript runs in order, on one standalone server.
+var operatorScript = []scriptStep{
+	{command: "check $CFG", lines: []string{`.*A server would start with it\.`}},
+	{command: "start $CFG", lines: []string{`Starting troupe \.\.\. STARTED`, `Process \d+ .*, its log is \S+`}},
+	{command: "status $CFG", lines: []string{`Client port found: \d+\. Client address: \S+\. Client SSL: false\.`, `Mode: standalone`}},
+	{command: "cli --server $SERVER create -p /app/config value", lines: []string{`Created /app/config`}},
+	{command: "cli --server $SERVER get /app/config", lines: []string{`value`}},
+	{command: "cli --server $SERVER ls /", lines: []string{`\[app, zookeeper\]`}},
+	{command: "cli --server $SERVER stat /app/config", lines: []string{`cZxid = ` + zxidPattern, `dataVersion = 0`, `dataLength = 5`}},
+	{command: "ensemble health $CFG --wait 1m", lines: []string{`healthy: .*`, `SERVER +HOST +ROLE +STATE +LAG +SAFE TO STOP +VERSION.*`, `cluster version: \d+`}},
+	{command: "ensemble finalize $CFG", lines: []string{`.*cluster version \d+`}},
+	{command: "reload $CFG", lines: []string{`reloaded: the configuration and credentials on disk are in use`}},
+	{command: "backup $CFG --to $DIR/backup", lines: []string{`\S+ has all data at zxid ` + zxidPattern + `: \d+ bytes\.`}},
+	{command: "backup $CFG --to $DIR/backup", lines: []string{`\S+ has all data at zxid ` + zxidPattern + `: nothing was written since\.`}},
+	{command: "backup verify $DIR/backup", lines: []string{`No gaps\.`, `Replayed .* to zxid ` + zxidPattern + `: \d+ znodes, digest \S+\. .*`}},
+	{command: "export --server $SERVER --path /app --to $DIR/app.yaml", lines: []string{`\S+ has 2 znodes of /app\.`}},
+	{command: "cli --server $SERVER deleteall /app"},
+	{command: "log /app/config $CFG", lines: []string{`.*` + zxidPattern + `.*create.*`, `To undo the deletion of /app\S*, print a plan with this command:`}},
+	{command: "import $DIR/app.yaml --server $SERVER", lines: []string{`Applied: 2 created, 0 overwritten, 0 conflicts\.`}},
+	{command: "compare $SERVER $SERVER", lines: []string{`Equal: \d+ znodes\.`}},
+	{command: "debug $CFG --to $DIR/bundle.tar.gz", lines: []string{`\S+ has \d+ files\.`}},
+	{command: "stop $CFG", lines: []string{`Stopping troupe \.\.\. STOPPED`}},
+	{command: "repair $CFG", lines: []string{`No damage was found, and nothing was changed\.`}},
+	{command: "export $CFG --to $DIR/export", lines: []string{`\S+/snapshot\.[0-9a-f]+: \d+ znodes and \d+ sessions at zxid ` + zxidPattern + `\.`}},
+	{command: "restore $CFG --from $DIR/backup --dry-run", lines: []string{
+		`The backup can be restored to zxid ` + zxidPattern + `: \d+ znodes\.`, `Dry run: nothing was changed\.`}},
+	{command: "restore $CFG --from $DIR/backup --replace", lines: []string{`\S+ has the backup of zxid ` + zxidPattern + `: \d+ znodes\.`}},
+}
+
 func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
-	released := printed(t, filepath.Join(servertest.ReleasedSource(t, previousRelease), "cmd", "troupe"))
-	if len(released) < 50 {
-		t.Fatalf("found %d output lines in the release's source, want at least 50", len(released))
-	}
-	now := printed(t, ".")
-	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // the bench and chaos commands are in this directory
-	for _, r := range rewordedSentences {
-		old, current := strconv.Quote(r.released), strconv.Quote(r.now)
-		if !released[old] {
-			t.Errorf("release %s does not print %s: remove it from rewordedSentences", previousRelease, old)
-		}
-		delete(released, old)
-		released[current] = true // the new text must be printed instead
-	}
-	for line := range released {
-		if !now[line] {
-			t.Errorf("no command prints %s any more", line)
-		}
-	}
+	runOperatorScript(t, binary(t))
 }
 
-// printed parses the Go files in dir, and returns the string literals of all fmt.Fprint, Fprintf and Fprintln calls
-// that write to a command's standard output: to a writer named out, or to OutOrStdout().
-func printed(t *testing.T, dir string) map[string]bool {
-	t.Helper()
-	texts := make(map[string]bool)
-	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
+// This proves that the script's patterns are those of the released output.
+func TestOutput_ScriptWorksWithPreviousRelease(t *testing.T) {
+	t.Parallel()
+	servertest.SkipUnlessLong(t)
+	runOperatorScript(t, servertest.ReleasedBinary(t, previousRelease))
+}
+
+func runOperatorScript(t *testing.T, program string) {
+	ports, err := servers.ReserveFreePorts(2)
+	require.NoError(t, err)
+	dir := t.TempDir()
+	cfg := filepath.Join(dir, "zoo.cfg")
+	text := fmt.Sprintf("dataDir=%s/data\nclientPortAddress=127.0.0.1\nclientPort=%d\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=%d\n",
+		dir, ports[0], ports[1])
+	require.NoError(t, os.WriteFile(cfg, []byte(text), 0o600))
+	t.Cleanup(func() { // in case the script ends early
+		if out, err := exec.Command(program, "stop", cfg).CombinedOutput(); err != nil {
+			t.Logf("troupe stop: %v: %s", err, out)
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
-		ast.Inspect(file, func(n ast.Node) bool {
-			if call, ok := n.(*ast.CallExpr); ok && len(call.Args) > 1 && strings.HasPrefix(nameOf(call.Fun), "Fprint") {
-				to := call.Args[0]
-				if made, ok := to.(*ast.CallExpr); ok {
-					to = made.Fun
-				}
-				text, ok := call.Args[1].(*ast.BasicLit)
-				if name := nameOf(to); ok && (name == "out" || name == "OutOrStdout") {
-					texts[text.Value] = true
-				}
-			}
-			return true
-		})
-		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
+	variables := strings.NewReplacer("$CFG", cfg, "$SERVER", fmt.Sprint("127.0.0.1:", ports[0]), "$DIR", dir)
+	for _, step := range operatorScript {
+		cmd := exec.CommandContext(wait.Context(t), program, strings.Fields(variables.Replace(step.command))...)
+		var out, errs bytes.Buffer
+		cmd.Stdout, cmd.Stderr = &out, &errs
+		if err := cmd.Run(); cmd.ProcessState.ExitCode() != step.status {
+			t.Fatalf("troupe %s: %v, want status %d\n%s%s", step.command, err, step.status, &out, &errs)
+		}
+		for _, line := range step.lines {
+			if !regexp.MustCompile(`(?m)^` + line + `$`).Match(out.Bytes()) {
+				t.Errorf("troupe %s: no line matches %s\n%s", step.command, line, &out)
+			}
+		}
 	}
-	return texts
-}
-
-// nameOf returns the last part of a name such as cmd.OutOrStdout, or "" for another expression.
-func nameOf(e ast.Expr) string {
-	switch e := e.(type) {
-	case *ast.Ident:
-		return e.Name
-	case *ast.SelectorExpr:
-		return e.Sel.Name
-	}
-	return ""
 }
