@@ -1,0 +1,250 @@
+package recipe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// ErrLocked is the error of TryLock if the lock is not free.
+var ErrLocked = errors.New("the lock is held by somebody else")
+
+// LockOption configures one attempt to acquire a lock.
+type LockOption func(*acquisition)
+
+// WithLimit allows n holders at a time, which makes the lock a semaphore. The default is 1. If contenders disagree, the
+// lowest limit among the holders applies.
+func WithLimit(n int) LockOption { return func(a *acquisition) { a.limit = n } }
+
+// WithLabel stores a text with the contender, such as its address. Contenders and WatchLeader report it.
+func WithLabel(label string) LockOption { return func(a *acquisition) { a.data.Label = label } }
+
+// WithWaitListener sets a function that is called once, if the contender has joined the queue and has to wait. Its
+// argument is the number of contenders ahead.
+func WithWaitListener(listen func(ahead int)) LockOption {
+	return func(a *acquisition) { a.onWait = listen }
+}
+
+// Lock waits until it holds the lock at a path. Waiters are served in the order of arrival; one whose session expires
+// joins the queue again at its end. The context limits only the wait. The lock is not reentrant.
+func (c *Client) Lock(ctx context.Context, lockPath string, options ...LockOption) (*Lock, error) {
+	return c.acquire(ctx, lockPath, true, options)
+}
+
+// TryLock is like Lock, but fails with ErrLocked instead of waiting for another holder.
+func (c *Client) TryLock(ctx context.Context, lockPath string, options ...LockOption) (*Lock, error) {
+	return c.acquire(ctx, lockPath, false, options)
+}
+
+// acquisition is the state of one call of Lock or TryLock.
+type acquisition struct {
+	client  *Client
+	dir     string // the lock's path
+	limit   int
+	data    contenderData
+	mayWait bool
+	onWait  func(ahead int)
+
+	// These fields describe the current place in the queue.
+	session    *session // owns the znode
+	prefix     string   // the znode's name without the sequence number
+	createSent bool
+	name       string // the znode's name; "" while it is unknown
+}
+
+// errLeftQueue reports that a contender's znode was deleted before it was granted the lock.
+var errLeftQueue = errors.New("the contender's znode is gone")
+
+func (c *Client) acquire(ctx context.Context, lockPath string, mayWait bool, options []LockOption) (lock *Lock, err error) {
+	a := &acquisition{client: c, dir: lockPath, limit: 1, mayWait: mayWait, data: contenderData{Host: hostname(), PID: os.Getpid()}}
+	for _, apply := range options {
+		apply(a)
+	}
+	switch err := checkPath(lockPath); {
+	case err != nil:
+		return nil, err
+	case a.limit < 1:
+		return nil, fmt.Errorf("the limit of holders is %d; want at least 1", a.limit)
+	case len(a.data.Label) > maxDataBytes:
+		return nil, fmt.Errorf("the label has %d bytes; want at most %d", len(a.data.Label), maxDataBytes)
+	}
+	for {
+		err = c.retry(ctx, func(conn *connection) (err error) {
+			lock, err = a.attempt(ctx, conn)
+			return err
+		})
+		if !errors.Is(err, errLeftQueue) {
+			break
+		}
+		a.session = nil
+	}
+	if err != nil && a.createSent {
+		c.startCleanup(a.leaveQueue).waitBriefly()
+	}
+	return lock, err
+}
+
+// attempt continues the acquisition on one connection.
+func (a *acquisition) attempt(ctx context.Context, conn *connection) (*Lock, error) {
+	if a.session != conn.session {
+		a.session, a.prefix, a.createSent, a.name = conn.session, newContenderPrefix(a.limit), false, ""
+	}
+	if err := a.joinQueue(ctx, conn); err != nil {
+		return nil, err
+	}
+	if err := a.awaitTurn(ctx, conn); err != nil {
+		return nil, err
+	}
+	return a.claim(ctx, conn)
+}
+
+// joinQueue creates the contender's znode, unless an earlier attempt has.
+func (a *acquisition) joinQueue(ctx context.Context, conn *connection) error {
+	if planted(bugForgetsLostCreate) {
+		a.createSent = false
+	}
+	if err := a.findOwnZnode(ctx, conn); err != nil || a.name != "" {
+		return err
+	}
+	a.createSent = true
+	created, err := a.client.createWithParents(ctx, conn, path.Join(a.dir, a.prefix), a.data.encode(), wire.ModeEphemeralSequential)
+	if err != nil {
+		return err
+	}
+	a.name = path.Base(created)
+	return nil
+}
+
+// findOwnZnode learns the outcome of a create that got no reply. The listing is ordered after that create: on the same
+// connection like any request, and on a later connection by the sync with which it began.
+func (a *acquisition) findOwnZnode(ctx context.Context, conn *connection) error {
+	if !a.createSent || a.name != "" {
+		return nil
+	}
+	children, _, err := conn.Children(ctx, a.dir, false)
+	if err != nil && !errors.Is(err, wire.NoNode) {
+		return err
+	}
+	if i := slices.IndexFunc(children, func(name string) bool { return strings.HasPrefix(name, a.prefix) }); i >= 0 {
+		a.name = children[i]
+	}
+	return nil
+}
+
+func (a *acquisition) leaveQueue(ctx context.Context, conn *connection) error {
+	if err := a.findOwnZnode(ctx, conn); err != nil || a.name == "" {
+		return err
+	}
+	return deleteIfExists(ctx, conn, path.Join(a.dir, a.name))
+}
+
+// awaitTurn returns when the contender is far enough ahead in the queue to hold the lock.
+func (a *acquisition) awaitTurn(ctx context.Context, conn *connection) error {
+	if sequence, _, ok := ParseLockName(a.name); !ok || sequence >= math.MaxInt32 {
+		return fmt.Errorf("the sequence numbers of %s have overflowed; delete that znode while nobody holds the lock", a.dir)
+	}
+	queueChanges := a.client.events.subscribe(a.dir, 0)
+	defer queueChanges.cancel()
+	watchQueue := false
+	for {
+		children, _, err := conn.Children(ctx, a.dir, watchQueue)
+		if err != nil && !errors.Is(err, wire.NoNode) {
+			return err
+		}
+		queue := parseQueue(children)
+		position := slices.IndexFunc(queue, func(entry queueEntry) bool { return entry.name == a.name })
+		switch {
+		case position < 0:
+			return errLeftQueue
+		case position < countHolders(queue):
+			return nil
+		case !a.mayWait:
+			return ErrLocked
+		case a.onWait != nil:
+			a.onWait(position)
+			a.onWait = nil
+		}
+		if watchQueue {
+			if _, err := queueChanges.next(ctx, conn); err != nil {
+				return err
+			}
+			continue
+		}
+		outcome, err := a.watchPredecessor(ctx, conn, queue[position-1])
+		if err != nil || outcome == mutexReleased {
+			return err
+		}
+		watchQueue = outcome == mustWatchQueue
+	}
+}
+
+// predecessorOutcome is what a waiter has learned by watching its predecessor.
+type predecessorOutcome int
+
+const (
+	predecessorLeft predecessorOutcome = iota // others may still be ahead
+	mutexReleased                             // the predecessor was the only contender ahead, and is gone
+	mustWatchQueue                            // the predecessor holds a semaphore, or its ACL forbids a watch
+)
+
+func (a *acquisition) watchPredecessor(ctx context.Context, conn *connection, predecessor queueEntry) (predecessorOutcome, error) {
+	znode := path.Join(a.dir, predecessor.name)
+	changes := a.client.events.subscribe(znode, 0)
+	defer changes.cancel()
+	heldMutex := false
+	for {
+		data, _, err := conn.Get(ctx, znode, true)
+		switch {
+		case errors.Is(err, wire.NoNode) && heldMutex:
+			return mutexReleased, nil
+		case errors.Is(err, wire.NoNode):
+			return predecessorLeft, nil
+		case errors.Is(err, wire.NoAuth):
+			return mustWatchQueue, nil
+		case err != nil:
+			return 0, err
+		}
+		state, _ := decodeContender(data)
+		if state.Held && predecessor.limit > 1 && a.limit > 1 {
+			return mustWatchQueue, nil
+		}
+		heldMutex = state.Held && predecessor.limit == 1
+		if _, err := changes.next(ctx, conn); err != nil {
+			return 0, err
+		}
+	}
+}
+
+// claim marks the contender's znode as a holder's. The write also proves that the znode still exists, and starts the lease.
+func (a *acquisition) claim(ctx context.Context, conn *connection) (*Lock, error) {
+	znode, held := path.Join(a.dir, a.name), a.data
+	held.Held = true
+	sent := time.Now()
+	stat, err := conn.Set(ctx, znode, held.encode(), client.AnyVersion)
+	if errors.Is(err, wire.NoNode) {
+		return nil, errLeftQueue
+	}
+	if err != nil {
+		return nil, err
+	}
+	granted := lease{start: conn.leaseStart(sent), sessionTimeout: conn.SessionTimeout()}
+	if time.Until(granted.stopAt()) < 2*granted.renewalInterval() {
+		// The reply was slow, or this process was paused. The handshake of a new connection gives a full lease.
+		conn.Abandon()
+		return nil, client.ErrConnectionLost
+	}
+	token := int64(stat.Czxid)
+	if planted(bugTokenFromSequence) {
+		token, _, _ = ParseLockName(a.name)
+	}
+	return hold(a.client, conn.session, znode, token, granted), nil
+}

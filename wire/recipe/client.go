@@ -1,0 +1,245 @@
+package recipe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// DefaultSessionTimeout is the session timeout that a Client asks for, unless WithSessionTimeout sets another.
+const DefaultSessionTimeout = 15 * time.Second
+
+// ErrClosed is the error of every call after Client.Close.
+var ErrClosed = errors.New("the client is closed")
+
+// Option configures a Client.
+type Option func(*Client)
+
+// WithSessionTimeout sets the session timeout that the client asks for. A longer timeout lets a lock survive a longer
+// outage, and delays the next grant after a holder has crashed.
+func WithSessionTimeout(timeout time.Duration) Option {
+	return func(c *Client) { c.options.SessionTimeout = timeout }
+}
+
+// WithClientOptions takes the fields TLS, Login, Auth, Dial, ConnectTimeout and MaxFrame from o.
+func WithClientOptions(o client.Options) Option {
+	return func(c *Client) {
+		c.options.TLS, c.options.Login, c.options.Auth = o.TLS, o.Login, o.Auth
+		c.options.Dial, c.options.ConnectTimeout, c.options.MaxFrame = o.Dial, o.ConnectTimeout, o.MaxFrame
+	}
+}
+
+// WithACL sets the ACL of the znodes that the client creates, including missing parents. The default is wire.OpenACL.
+func WithACL(acl []wire.ACL) Option { return func(c *Client) { c.acl = acl } }
+
+// WithRetryListener sets a function that is told when the client begins to retry in the background, because no server
+// accepts a connection or a registration is refused. It is called with nil once a retry has succeeded. It must not
+// block, and may be called from several goroutines.
+func WithRetryListener(listen func(error)) Option { return func(c *Client) { c.onRetry = listen } }
+
+// Client is a connection to an ensemble that outlives its sessions. Its methods may be called from any goroutine.
+type Client struct {
+	options client.Options
+	acl     []wire.ACL
+	onRetry func(error)
+	events  eventRouter
+
+	lifetime context.Context // cancelled by Close, with the cause ErrClosed
+	cancel   context.CancelCauseFunc
+	stopped  chan struct{} // closed when maintain has returned
+
+	mu      sync.Mutex
+	current *connection   // the latest connection, which may have ended; nil before the first
+	failure error         // why the last attempt to connect failed; nil while connected
+	changed chan struct{} // closed and replaced after each attempt to connect
+}
+
+// Connect waits until it has a session with one of the servers, given as "host:port,host:port" with an optional
+// "/chroot". The context limits only this wait. Connect fails at once if the servers refuse the credentials.
+func Connect(ctx context.Context, servers string, options ...Option) (*Client, error) {
+	c := &Client{acl: wire.OpenACL, onRetry: func(error) {}, stopped: make(chan struct{}), changed: make(chan struct{})}
+	var err error
+	if c.options.Servers, c.options.Chroot, err = client.ParseServers(servers); err != nil {
+		return nil, err
+	}
+	for _, apply := range options {
+		apply(c)
+	}
+	c.options.SessionTimeout = cmp.Or(c.options.SessionTimeout, DefaultSessionTimeout)
+	if t := c.options.SessionTimeout; t < 100*time.Millisecond || t > 24*time.Hour {
+		return nil, fmt.Errorf("the session timeout is %v; want 100ms to 24h", t)
+	}
+	c.options.OnEvent = c.events.dispatch
+	c.lifetime, c.cancel = context.WithCancelCause(context.Background())
+	go c.maintain()
+	if _, err := c.awaitConnection(ctx); err != nil {
+		return nil, errors.Join(err, c.Close(ctx))
+	}
+	return c, nil
+}
+
+// Conn waits for a connection, and returns it for ordinary requests, such as Set. Call Conn again for each request,
+// because the connection is replaced after a failure. Do not close it.
+func (c *Client) Conn(ctx context.Context) (*client.Conn, error) {
+	conn, err := c.awaitConnection(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return conn.Conn, nil
+}
+
+// Close ends the session, which releases the client's locks and registrations at once: stop the work that they
+// protect first. If no server confirms that, they remain until the session expires.
+func (c *Client) Close(ctx context.Context) error {
+	c.cancel(ErrClosed)
+	<-c.stopped
+	c.mu.Lock()
+	conn := c.current
+	c.current = nil
+	c.mu.Unlock()
+	if conn == nil {
+		return nil
+	}
+	return conn.Close(ctx)
+}
+
+// maintain keeps a connection open until the client is closed.
+func (c *Client) maintain() {
+	defer close(c.stopped)
+	servers := slices.Clone(c.options.Servers)
+	rand.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
+	resume := c.options
+	resume.ConnectTimeout = cmp.Or(resume.ConnectTimeout, max(resume.SessionTimeout/10, time.Second))
+	var active *session
+	var disconnectedAt time.Time
+	var failures []error // of the current pass over the servers
+	outage := false
+	for attempt := 0; c.lifetime.Err() == nil; attempt++ {
+		if time.Since(disconnectedAt) > resume.SessionTimeout {
+			// An ensemble that was rebuilt has lower zxids, and would refuse this client forever.
+			resume.LastZxidSeen = 0
+		}
+		resume.Servers = []string{servers[attempt%len(servers)]}
+		conn, err := dial(c.lifetime, resume, active)
+		if errors.Is(err, client.ErrSessionExpired) && active != nil {
+			active.expire()
+			active, resume.Session, resume.Password = nil, 0, nil
+			continue
+		}
+		c.publish(conn, err)
+		if err != nil {
+			failures = append(failures, err)
+			if len(failures) < len(servers) {
+				continue
+			}
+			if !outage && c.lifetime.Err() == nil {
+				outage = true
+				c.onRetry(fmt.Errorf("no server is available: %w", errors.Join(failures...)))
+			}
+			failures = nil
+			sleep(c.lifetime, resume.SessionTimeout/50)
+			continue
+		}
+		if outage {
+			c.onRetry(nil)
+		}
+		active, failures, outage = conn.session, nil, false
+		conn.keepAlive(c.lifetime)
+		resume.Session, resume.Password, resume.LastZxidSeen = conn.SessionID(), conn.Password(), conn.LastZxid()
+		disconnectedAt = time.Now()
+		if time.Since(conn.dialedAt) < retryPause { // a server that drops every connection must not cause a busy loop
+			sleep(c.lifetime, retryPause)
+		}
+	}
+}
+
+// publish records the outcome of an attempt to connect, and wakes the callers of awaitConnection.
+func (c *Client) publish(conn *connection, failure error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if conn != nil {
+		c.current = conn
+	}
+	if failure != nil && c.current == nil && errors.Is(failure, client.ErrLogin) {
+		// Later refusals are retried, because they may be temporary: credentials rotate, and a KDC can be down.
+		c.cancel(failure)
+	}
+	c.failure = failure
+	close(c.changed)
+	c.changed = make(chan struct{})
+}
+
+// awaitConnection waits for an open connection. If ctx ends first, the error includes why the last attempt failed.
+func (c *Client) awaitConnection(ctx context.Context) (*connection, error) {
+	for {
+		c.mu.Lock()
+		conn, failure, changed := c.current, c.failure, c.changed
+		c.mu.Unlock()
+		switch {
+		case c.lifetime.Err() != nil:
+			return nil, context.Cause(c.lifetime)
+		case ctx.Err() != nil:
+			return nil, errors.Join(context.Cause(ctx), failure)
+		case conn != nil && conn.Err() == nil:
+			return conn, nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		case <-c.lifetime.Done():
+		}
+	}
+}
+
+// retryPause is the time between two attempts on a connection that is still open, as after a throttled request.
+const retryPause = 50 * time.Millisecond
+
+// retry calls try with an open connection, and again after each transient error. The connection may belong to a later
+// session each time.
+func (c *Client) retry(ctx context.Context, try func(*connection) error) error {
+	for {
+		conn, err := c.awaitConnection(ctx)
+		if err != nil {
+			return err
+		}
+		err = try(conn)
+		if !isTransient(err) {
+			return err
+		}
+		if errors.Is(err, wire.SessionExpired) || errors.Is(err, wire.SessionMoved) {
+			conn.Abandon() // the next handshake tells whether the session still exists
+		}
+		if conn.Err() == nil {
+			sleep(ctx, retryPause)
+		}
+	}
+}
+
+// isTransient reports whether a request that failed with err may succeed if it is sent again.
+func isTransient(err error) bool {
+	if errors.Is(err, client.ErrProtocol) {
+		return false
+	}
+	return slices.ContainsFunc(transientErrors, func(transient error) bool { return errors.Is(err, transient) })
+}
+
+var transientErrors = []error{client.ErrConnectionLost, client.ErrNotSent, wire.ConnectionLoss, wire.OperationTimeout,
+	wire.RequestTimeout, wire.SessionExpired, wire.SessionMoved, wire.ThrottledOp}
+
+// sleep waits for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}

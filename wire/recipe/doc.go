@@ -1,0 +1,48 @@
+// Package recipe provides the four common uses of a coordination server, on Troupe and on Apache ZooKeeper 3.5 or later:
+//
+//	locks and semaphores     Client.Lock, Client.TryLock, Client.Contenders
+//	leader election          Client.Lead, Client.WatchLeader
+//	service discovery        Client.Register, Client.WatchInstances
+//	live configuration       Client.WatchValue, Client.WatchTree
+//
+// A Client reconnects by itself, and opens a new session when its session has expired. Its methods wait during an
+// outage, until their context ends. The commands troupe lock, locks, register and mirror are built on this package.
+//
+// # The lease
+//
+// A lock is an ephemeral znode, which the servers delete when its session expires. A holder that is partitioned from
+// the ensemble is not told of that, so it has to stop by its own clock. The holder therefore keeps a lease: it knows a
+// time at which the leader had heard from it, and the session cannot expire until one session timeout after that time.
+// Lock.Context is cancelled when three quarters of the lease have passed, and Lock.Deadline is the end of the lease.
+//
+// A reply to a read or a ping does not extend the lease, because a follower that is partitioned from the leader still
+// answers both. The holder instead sends a multi that checks its znode, which a quorum has to commit. Even that reply
+// does not prove that the leader has restarted the session's timeout: followers report their clients' activity
+// separately, in Apache ZooKeeper twice per tick. A session timeout is at least two ticks, unless minSessionTimeout
+// was lowered, so a report takes at most a quarter of it. A committed renewal thus proves the last ping on the same
+// connection that was answered a quarter of a timeout before the renewal was sent, or else the connection's handshake,
+// which the leader handles itself. The lease counts from the time at which that ping or handshake was sent.
+//
+// With a ping every twentieth and a renewal every tenth of the timeout, a holder survives an outage of a third of its
+// session timeout. No lease protects against a holder that is paused, or whose znode or session an operator removes.
+// Only the fencing token does: see Lock.Token.
+//
+// # Znodes
+//
+// A contender for a lock is an ephemeral sequential child of the lock's path, named as by Curator's InterProcessMutex:
+//
+//	_c_<uuid>-lock-<sequence>             a mutex
+//	_c_<uuid>-limit<n>-lock-<sequence>    a semaphore with n holders
+//
+// The uuid lets a contender find its znode after the reply to its create was lost. The data are a JSON object with the
+// fields host, pid, label and held. A contender sets held when it is granted the lock, so the znode's mtime is the time
+// of the grant. Its czxid is the fencing token.
+//
+// A waiter lists the queue once, and then watches its predecessor. If the predecessor held a mutex, nobody else was ahead
+// of it, so a handover needs no second listing, and costs the same for any number of waiters. The first waiter of a
+// semaphore has to notice the end of any holder, so it watches the lock's path and lists the queue after each change.
+//
+// A registered instance is an ephemeral child of the service's path, named instance-<host>-<pid>-<random>. Its data
+// are the application's. Missing parents of both kinds of znodes are created as containers, which the servers delete
+// once they are empty.
+package recipe

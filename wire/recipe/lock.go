@@ -1,0 +1,182 @@
+package recipe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+var (
+	// ErrLost is wrapped by the cause of a lock's context if the lock was lost, or may be lost soon.
+	ErrLost = errors.New("the lock is lost")
+	// ErrUnlocked is the cause of a lock's context after Unlock.
+	ErrUnlocked = errors.New("the lock was released")
+
+	errLeaseEnding    = fmt.Errorf("%w: the ensemble has not confirmed the session in time", ErrLost)
+	errSessionExpired = fmt.Errorf("%w: the session has expired", ErrLost)
+	errZnodeDeleted   = fmt.Errorf("%w: its znode was deleted", ErrLost)
+)
+
+// lease is a period in which a session cannot expire.
+type lease struct {
+	start          time.Time
+	sessionTimeout time.Duration
+}
+
+func (l lease) end() time.Time                 { return l.start.Add(l.sessionTimeout) }
+func (l lease) stopAt() time.Time              { return l.start.Add(l.sessionTimeout * 3 / 4) }
+func (l lease) renewalInterval() time.Duration { return l.sessionTimeout / 10 }
+
+// Lock is a granted lock. Its holder works only while Context is not done, and calls Unlock when it has stopped.
+type Lock struct {
+	client  *Client
+	znode   string
+	token   int64
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	renewed chan struct{}
+	release func() *cleanup // deletes the znode, once
+
+	mu        sync.Mutex
+	lease     lease
+	stopTimer *time.Timer // cancels ctx at lease.stopAt
+}
+
+// hold returns the Lock for a znode that has been granted, and keeps renewing its lease.
+func hold(c *Client, owner *session, znode string, token int64, granted lease) *Lock {
+	l := &Lock{client: c, znode: znode, token: token, lease: granted, renewed: make(chan struct{}, 1)}
+	l.ctx, l.cancel = context.WithCancelCause(c.lifetime)
+	l.release = sync.OnceValue(func() *cleanup {
+		return c.startCleanup(func(ctx context.Context, conn *connection) error { return deleteIfExists(ctx, conn, znode) })
+	})
+	l.stopTimer = time.AfterFunc(time.Until(granted.stopAt()), func() {
+		if !planted(bugNoLease) {
+			l.cancel(errLeaseEnding)
+		}
+	})
+	stopWatchingSession := context.AfterFunc(owner.alive, func() {
+		if c.lifetime.Err() == nil {
+			l.cancel(errSessionExpired)
+		}
+	})
+	go func() {
+		l.cancel(l.renewUntilLost())
+		stopWatchingSession()
+		l.stopTimer.Stop()
+		if errors.Is(context.Cause(l.ctx), ErrLost) {
+			// The session may survive. A holder that never calls Unlock must not block the others for longer than a crashed one.
+			sleep(c.lifetime, time.Until(l.Deadline()))
+			l.release()
+		}
+	}()
+	return l
+}
+
+// Context returns a context that is cancelled when the holder must stop. If the ensemble is unreachable, that happens a
+// quarter of the session timeout before Deadline. context.Cause gives the reason: ErrLost, ErrUnlocked or ErrClosed.
+func (l *Lock) Context() context.Context { return l.ctx }
+
+// Token returns the grant's fencing token, which is greater than that of every contender that arrived earlier. A holder
+// may be paused for longer than its lease, and then act before it notices. To be safe from that, send the token with each
+// write, and let the storage refuse a token that is lower than the highest one that it has seen.
+func (l *Lock) Token() int64 { return l.token }
+
+// Path returns the path of the holder's znode.
+func (l *Lock) Path() string { return l.znode }
+
+// SessionTimeout returns the session timeout that the servers have granted, which is the length of the lease.
+func (l *Lock) SessionTimeout() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lease.sessionTimeout
+}
+
+// Deadline returns the earliest time at which the session can expire, and somebody else can be granted the lock.
+func (l *Lock) Deadline() time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lease.end()
+}
+
+// Renewed returns a channel that receives a value after Deadline has moved. It serves one receiver, such as a watchdog.
+func (l *Lock) Renewed() <-chan struct{} { return l.renewed }
+
+// Unlock cancels Context, and releases the lock. If ctx ends before the servers confirm that, the client keeps trying
+// in the background. Unlock may be called again, and after the lock was lost.
+func (l *Lock) Unlock(ctx context.Context) error {
+	l.cancel(ErrUnlocked)
+	return l.release().wait(ctx)
+}
+
+// renewUntilLost extends the lease, and watches the holder's znode. It returns why the holder must stop.
+func (l *Lock) renewUntilLost() error {
+	changes := l.client.events.subscribe(l.znode, 0)
+	defer changes.cancel()
+	firstConnection := true
+	err := l.client.retry(l.ctx, func(conn *connection) error {
+		due := !firstConnection // the grant was the first renewal
+		firstConnection = false
+		for {
+			if due {
+				if err := l.renew(conn); err != nil {
+					return err
+				}
+			}
+			err := conn.dropIfSlower(holderReplyTimeout(conn), func() error {
+				_, _, err := conn.Get(l.ctx, l.znode, true)
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			interval, cancel := context.WithTimeout(l.ctx, lease{sessionTimeout: conn.SessionTimeout()}.renewalInterval())
+			_, err = changes.next(interval, conn)
+			cancel()
+			if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+				return err
+			}
+			due = true
+		}
+	})
+	if errors.Is(err, wire.NoNode) {
+		return errZnodeDeleted
+	}
+	return fmt.Errorf("%w: %w", ErrLost, err)
+}
+
+// holderReplyTimeout is how long a holder waits for a reply. It leaves time to try two more servers before the lease ends.
+func holderReplyTimeout(conn *connection) time.Duration { return conn.SessionTimeout() / 8 }
+
+// renew has a quorum confirm that the holder's znode exists, and extends the lease.
+func (l *Lock) renew(conn *connection) error {
+	sent := time.Now()
+	err := conn.dropIfSlower(holderReplyTimeout(conn), func() (err error) {
+		if planted(bugRenewsWithRead) {
+			_, err = conn.Exists(l.ctx, l.znode, false)
+			return err
+		}
+		_, err = conn.Multi(l.ctx, &wire.Check{Path: l.znode, Version: client.AnyVersion})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	next := lease{start: conn.leaseStart(sent), sessionTimeout: conn.SessionTimeout()}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ctx.Err() != nil {
+		return context.Cause(l.ctx)
+	}
+	l.lease = next
+	l.stopTimer.Reset(time.Until(next.stopAt()))
+	select {
+	case l.renewed <- struct{}{}:
+	default:
+	}
+	return nil
+}

@@ -1,0 +1,5 @@
+//go:build !faults
+
+package recipe
+
+func planted(string) bool { return false }

@@ -1,0 +1,149 @@
+package recipe
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"troupe/wire"
+)
+
+// InstancePrefix begins the name of every znode that Register creates.
+const InstancePrefix = "instance-"
+
+// Registration is an instance's entry in a service's registry.
+type Registration struct {
+	client *Client
+	znode  string
+	data   []byte
+	ctx    context.Context // ends with the registration
+	cancel context.CancelFunc
+	remove func() *cleanup // deletes the znode, once
+}
+
+// Register adds an entry with the given data, such as an address, below a service's path. It keeps the entry until
+// Deregister or Close, and creates it again after a session expiry or a deletion. The context limits only the wait for
+// the first creation.
+func (c *Client) Register(ctx context.Context, servicePath string, data []byte) (*Registration, error) {
+	if err := checkPath(servicePath); err != nil {
+		return nil, err
+	}
+	if len(data) > maxDataBytes {
+		return nil, fmt.Errorf("the instance's data have %d bytes; want at most %d", len(data), maxDataBytes)
+	}
+	name := fmt.Sprintf("%s%s-%d-%x", InstancePrefix, strings.Map(keepHostnameRune, hostname()), os.Getpid(), randomBytes(4))
+	r := &Registration{client: c, znode: path.Join(servicePath, name), data: bytes.Clone(data)}
+	r.ctx, r.cancel = context.WithCancel(c.lifetime)
+	var maintaining sync.WaitGroup
+	r.remove = sync.OnceValue(func() *cleanup {
+		return c.startCleanup(func(ctx context.Context, conn *connection) error {
+			maintaining.Wait() // so that no create follows the delete
+			return deleteIfExists(ctx, conn, r.znode)
+		})
+	})
+	if err := c.retry(ctx, func(conn *connection) error { return r.create(ctx, conn) }); err != nil {
+		r.cancel()
+		r.remove().waitBriefly()
+		return nil, err
+	}
+	maintaining.Go(r.maintain)
+	return r, nil
+}
+
+func keepHostnameRune(r rune) rune {
+	if r <= ' ' || r > '~' || r == '/' {
+		return '_'
+	}
+	return r
+}
+
+// Path returns the path of the instance's znode, which stays the same in every session.
+func (r *Registration) Path() string { return r.znode }
+
+// Deregister removes the entry. If ctx ends before the servers confirm that, the client keeps trying in the background.
+func (r *Registration) Deregister(ctx context.Context) error {
+	r.cancel()
+	return r.remove().wait(ctx)
+}
+
+// create creates the entry. Its name is unique, so an existing znode is the result of an earlier attempt.
+func (r *Registration) create(ctx context.Context, conn *connection) error {
+	if _, err := r.client.createWithParents(ctx, conn, r.znode, r.data, wire.ModeEphemeral); !errors.Is(err, wire.NodeExists) {
+		return err
+	}
+	return nil
+}
+
+// maintain creates the entry whenever it is missing. It also retries after a refusal, since a full quota or a wrong ACL
+// can be corrected while the instance keeps running.
+func (r *Registration) maintain() {
+	changes := r.client.events.subscribe(r.znode, 0)
+	defer changes.cancel()
+	refused := false
+	for {
+		err := r.client.retry(r.ctx, func(conn *connection) error {
+			_, _, err := conn.Get(r.ctx, r.znode, true)
+			if errors.Is(err, wire.NoNode) {
+				return r.create(r.ctx, conn)
+			}
+			if err != nil {
+				return err
+			}
+			if refused {
+				refused = false
+				r.client.onRetry(nil)
+			}
+			_, err = changes.next(r.ctx, conn)
+			return err
+		})
+		if r.ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			if !refused {
+				r.client.onRetry(fmt.Errorf("the instance is not registered: %w", err))
+			}
+			refused = true
+			sleep(r.ctx, time.Second)
+		}
+	}
+}
+
+// Instance is a registered instance of a service.
+type Instance struct {
+	Name string // of its znode
+	Data []byte
+}
+
+// WatchInstances yields the instances of a service, sorted by name, at once and after each change. Every child of the
+// path counts, so other libraries can register instances too; a child whose ACL forbids reading it is left out. A missing
+// path has no instances. See WatchValue for how the sequence ends.
+func (c *Client) WatchInstances(ctx context.Context, servicePath string) iter.Seq2[[]Instance, error] {
+	return func(yield func([]Instance, error) bool) {
+		same := func(a, b []Instance) bool {
+			return slices.EqualFunc(a, b, func(x, y Instance) bool { return x.Name == y.Name && bytes.Equal(x.Data, y.Data) })
+		}
+		cache := &treeCache{root: servicePath, depth: 1, skipUnreadable: true}
+		watch(ctx, c, servicePath, cache.depth, same, func(conn *connection, changed []string) ([]Instance, error) {
+			if err := cache.refresh(ctx, conn, changed); err != nil {
+				return nil, err
+			}
+			var instances []Instance
+			for _, znode := range slices.Sorted(maps.Keys(cache.znodes)) {
+				if znode != servicePath {
+					instances = append(instances, Instance{Name: path.Base(znode), Data: cache.znodes[znode].data})
+				}
+			}
+			return instances, nil
+		})(yield)
+	}
+}
