@@ -14,7 +14,9 @@ import (
 	"troupe/bench/chaos"
 	bench "troupe/bench/command"
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/recipes"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/supervisor"
 )
 
 const long = `Troupe is a coordination server that speaks the ZooKeeper client protocol. It
@@ -24,6 +26,10 @@ Run a server in the foreground, with its data in ./troupe-data, and open a shell
 
   troupe server
   troupe cli
+
+Run a command on one machine at a time:
+
+  troupe lock /locks/backup -- ./backup.sh
 
 Run a server in the background, as with zkServer.sh:
 
@@ -47,6 +53,7 @@ Exit status: 0 success, 1 failure, 2 invalid command line.`
 const groupOther = "Other commands:"
 
 func main() {
+	supervisor.RunIfInvoked()
 	do := asScript(os.Args[0])
 	if do != nil {
 		os.Exit(do(&script{name: os.Args[0], out: os.Stdout, errs: os.Stderr}, os.Args[1:]))
@@ -66,6 +73,12 @@ func run(args []string, out, errs io.Writer) int {
 	}
 	if status, reported := errors.AsType[exitStatus](err); reported {
 		return int(status)
+	}
+	if exit, ok := errors.AsType[*recipes.ExitError](err); ok {
+		if exit.Err != nil {
+			printError(errs, exit.Err)
+		}
+		return exit.Status
 	}
 	if errors.Is(err, cli.ErrFailed) {
 		return 1
@@ -110,6 +123,7 @@ func newRoot() *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
 	cobra.EnableCommandSorting = false
 	addGroup(root, "Run a server:", newServer(), newStart(), newStop(), newRestart(), newReload(), newStatus(), newCheck(), newEnsemble())
+	addGroup(root, "Coordinate programs:", recipes.Commands()...)
 	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
 	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRepair(), newTakeover(), newMigrate())
 	addGroup(root, "Diagnose:", newTop(), newSessions(), newLogLevel(), newDebug())

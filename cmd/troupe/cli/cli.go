@@ -26,7 +26,7 @@ with the commands, flags and output of zkCli.
 
   troupe cli                                  an interactive shell
   troupe cli --server a:2181,b:2181/app       either server, with the chroot /app
-  troupe cli create -e /lock "held by me"     one command
+  troupe cli create /greeting "hello, world"  one command
   troupe cli < script                         a command per line
   troupe cli watch -R /app                    print events until interrupted
 
@@ -61,7 +61,7 @@ With a script or a single command, only results are printed; errors go to
 standard error. A script continues after a failed command, but exits if no
 server can be reached for 5 seconds. The exit status is 0 if all commands
 succeeded, 1 if any failed. When the shell ends it closes the session, which
-deletes the session's ephemeral znodes.
+deletes the session's ephemeral znodes. To hold a lock, use 'troupe lock'.
 
 With --json each result is one line with one object:
 

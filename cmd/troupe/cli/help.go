@@ -27,10 +27,10 @@ connect 127.0.0.1:2182`,
   -b         the data are given in base64
   data       in quotes if it contains spaces
   acl        such as world:anyone:r or auth::cdrwa; the default is world:anyone:cdrwa
-create -e /lock "held by me"`,
+create -p /app/greeting "hello, world"`,
 	"delete": `Delete a znode without children.
   -v <version>   only if the data have this version
-delete /lock`,
+delete /app/greeting`,
 	"deleteall": `Delete a znode and all its descendants.
   -b <size>   how many znodes to delete in one transaction; the default is 1000
 deleteall /old`,

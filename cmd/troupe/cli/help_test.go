@@ -38,7 +38,7 @@ func TestHelp_CoversEveryCommandAndFlag(t *testing.T) {
 
 func TestHelp_ExplainsOneCommand(t *testing.T) {
 	for args, want := range map[string]string{
-		"help create": "Example:\n  create -e /lock \"held by me\"\n",
+		"help create": "Example:\n  create -p /app/greeting \"hello, world\"\n",
 		"help creat":  "Command not found: creat; did you mean create?\n",
 	} {
 		var out, errs bytes.Buffer

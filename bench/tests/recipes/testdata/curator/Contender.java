@@ -1,0 +1,19 @@
+import org.apache.curator.framework.*;
+import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.retry.RetryForever;
+
+/** Acquires a lock, prints its token, and holds the lock until the standard input is closed. */
+public class Contender {
+    public static void main(String[] args) throws Exception {
+        try (CuratorFramework client = CuratorFrameworkFactory.newClient(args[0], new RetryForever(100))) {
+            client.start();
+            var lock = new InterProcessMutex(client, args[1]) {
+                long token() throws Exception { return client.checkExists().forPath(getLockPath()).getCzxid(); }
+            };
+            lock.acquire();
+            System.out.println("token " + lock.token());
+            System.in.read();
+            lock.release();
+        }
+    }
+}

@@ -1,0 +1,36 @@
+// Package recipes has the commands lock, locks, register and mirror, which give programs in any language the recipes of
+// package recipe. Package supervisor runs the commands that lock and register wrap.
+package recipes
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+)
+
+// Commands returns the commands of this package.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newLock(), newLocks(), newRegister(), newMirror()}
+}
+
+// The exit statuses of lock and register that are not the wrapped command's. From 124 on, they are those of timeout(1).
+const (
+	statusLost          = 123
+	statusNotAcquired   = 124
+	statusFailed        = 125
+	statusCannotExecute = 126
+	statusNotFound      = 127
+)
+
+// ExitError is the error of a command that has to exit with a particular status.
+type ExitError struct {
+	Status int
+	Err    error // what to print; nil for nothing
+}
+
+func (e *ExitError) Error() string {
+	if e.Err == nil {
+		return fmt.Sprintf("exit status %d", e.Status)
+	}
+	return e.Err.Error()
+}

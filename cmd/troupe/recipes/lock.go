@@ -1,0 +1,211 @@
+package recipes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/supervisor"
+	"troupe/wire/recipe"
+)
+
+const lockHelp = `Run a command while holding a lock, and return its exit status. Waiters are served
+in the order of arrival. The same command on several machines is active/standby
+failover.
+
+  troupe lock /locks/backup -- ./backup.sh              wait for the lock
+  troupe lock --wait 30s /locks/backup -- ./backup.sh   give up after 30 seconds
+  troupe lock --no-wait /locks/backup -- ./backup.sh    give up if the lock is held
+  troupe lock --limit 3 /locks/builds -- make           allow three holders
+  troupe locks /locks/backup                            show the holder and the queue
+
+If the ensemble stops confirming the session, the command's processes get SIGTERM
+and then SIGKILL, before anybody else can be granted the lock. They are also killed
+if this process is, and what the command leaves behind is stopped before the lock is
+released. Signals are forwarded to the command.
+
+$TROUPE_FENCING_TOKEN is a number that grows with each grant. Only that token
+protects against a holder whose machine was paused: see 'troupe help concepts'.
+
+Exit status: the command's, or 128 plus the signal that ended it or the wait, or
+  123  the lock was lost, and the command was stopped
+  124  the lock was not acquired in time; --conflict-exit-code changes this status
+  125  another failure, such as no connection or a refused password
+  126  the command cannot be executed
+  127  the command was not found
+  2    the command line is invalid`
+
+type lockCommand struct {
+	wrapper
+	wait           duration
+	noWait         bool
+	limit          int
+	label          string
+	conflictStatus int
+	verbose        bool
+}
+
+func newLock() *cobra.Command {
+	var l lockCommand
+	cmd := &cobra.Command{
+		Use:     "lock [flags] PATH -- COMMAND [ARG...]",
+		Short:   "Run a command while holding a distributed lock",
+		Long:    lockHelp,
+		Example: "troupe lock /locks/backup -- ./backup.sh",
+		RunE:    l.run,
+	}
+	flags := cmd.Flags()
+	flags.VarP(&l.wait, "wait", "w", "give up if the lock is not acquired within this time; by default, wait forever")
+	flags.BoolVarP(&l.noWait, "no-wait", "n", false, "give up at once if the lock is held")
+	flags.IntVarP(&l.conflictStatus, "conflict-exit-code", "E", statusNotAcquired, "the exit status after giving up; with 0, nothing is printed")
+	flags.IntVar(&l.limit, "limit", 1, "the number of holders at a time")
+	flags.StringVar(&l.label, "label", "", "a text that 'troupe locks' shows; default: the command's name")
+	flags.BoolVarP(&l.verbose, "verbose", "v", false, "report on standard error when the lock is waited for and acquired")
+	l.bind(cmd)
+	return cmd
+}
+
+func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
+	switch {
+	case l.limit < 1:
+		return remote.Errorf(remote.Usage, "--limit is %d; want at least 1", l.limit)
+	case l.conflictStatus < 0 || l.conflictStatus > 255:
+		return remote.Errorf(remote.Usage, "--conflict-exit-code is %d; want 0 to 255", l.conflictStatus)
+	case l.noWait && l.wait > 0:
+		return remote.Errorf(remote.Usage, "--no-wait and --wait exclude each other")
+	}
+	l.noWait = l.noWait || cmd.Flags().Changed("wait") && l.wait == 0
+	if err := l.prepare(cmd, args); err != nil {
+		return err
+	}
+	var client *recipe.Client
+	var lock *recipe.Lock
+	err := l.interruptible(func(ctx context.Context) (err error) {
+		client, lock, err = l.acquire(ctx, cmd)
+		return err
+	})
+	if err != nil {
+		if client != nil {
+			_ = closeSession(client, closeTimeout/4) // the session holds nothing but a place in the queue, and expires by itself
+		}
+		return failed(err)
+	}
+	result, err := l.runUnder(lock, cmd)
+	lost := context.Cause(lock.Context())
+	if err := release(client, lock); err != nil && lost == nil {
+		notef(cmd, "no server has confirmed the release of %s; the lock is free when the session has expired", l.path)
+	}
+	switch {
+	case err != nil:
+		return failed(err)
+	case result.DeadlinePassed && lost == nil:
+		lost = fmt.Errorf("%w: this process was paused, and has not renewed it in time", recipe.ErrLost)
+		fallthrough
+	case result.DeadlinePassed:
+		return &ExitError{statusLost, fmt.Errorf("%s: %w; the command was stopped", l.path, lost)}
+	}
+	return l.exitLike(result)
+}
+
+// acquire connects, and waits for the lock. The client is not nil if it has connected.
+func (l *lockCommand) acquire(ctx context.Context, cmd *cobra.Command) (*recipe.Client, *recipe.Lock, error) {
+	started := time.Now()
+	if l.wait > 0 && (l.connectTimeout == 0 || l.connectTimeout > l.wait) {
+		l.connectTimeout = l.wait
+	}
+	client, err := l.connect(ctx, cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !cmd.Flags().Changed("label") {
+		l.label = filepath.Base(l.command.Args[0]) // without the arguments, which may contain secrets
+	}
+	options := []recipe.LockOption{recipe.WithLimit(l.limit), recipe.WithLabel(l.label)}
+	if l.verbose {
+		options = append(options, recipe.WithWaitListener(func(ahead int) { notef(cmd, "waiting for %s, with %d ahead", l.path, ahead) }))
+	}
+	acquire, cancel := client.Lock, func() {}
+	switch {
+	case l.noWait:
+		acquire = client.TryLock
+		if l.connectTimeout > 0 {
+			ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(l.connectTimeout), errors.New("the ensemble does not answer"))
+		}
+	case l.wait > 0:
+		ctx, cancel = context.WithDeadline(ctx, started.Add(time.Duration(l.wait)))
+	}
+	defer cancel()
+	lock, err := acquire(ctx, l.path, options...)
+	switch {
+	case errors.Is(err, recipe.ErrLocked):
+		err = l.gaveUp(fmt.Errorf("%s is held; 'troupe locks' shows by whom", l.path))
+	case errors.Is(err, context.DeadlineExceeded):
+		err = l.gaveUp(fmt.Errorf("%s was not acquired within %v; 'troupe locks' shows who holds it", l.path, &l.wait))
+	case err == nil && l.verbose:
+		notef(cmd, "acquired %s with the fencing token %d", l.path, lock.Token())
+	}
+	return client, lock, err
+}
+
+func (l *lockCommand) gaveUp(reason error) error {
+	if l.conflictStatus == 0 {
+		reason = nil
+	}
+	return &ExitError{l.conflictStatus, reason}
+}
+
+// deadlineOf returns when the command is stopped unless the lock is renewed. SIGTERM comes when the lock's context is
+// cancelled, and SIGKILL leaves a tenth of the session timeout for the processes to die.
+func deadlineOf(lock *recipe.Lock) supervisor.Deadline {
+	end, timeout := lock.Deadline(), lock.SessionTimeout()
+	return supervisor.Deadline{TerminateAt: end.Add(-timeout / 4), KillAt: end.Add(-timeout / 10)}
+}
+
+// runUnder runs the command, and returns when all of its processes have ended.
+func (l *lockCommand) runUnder(lock *recipe.Lock, cmd *cobra.Command) (supervisor.Result, error) {
+	deadline := deadlineOf(lock)
+	l.command.Deadline, l.command.Foreground = &deadline, true
+	l.command.Env = append(l.command.Env, "TROUPE_FENCING_TOKEN="+strconv.FormatInt(lock.Token(), 10))
+	process, err := l.start()
+	if err != nil {
+		return supervisor.Result{}, err
+	}
+	lost := lock.Context().Done()
+	for {
+		select {
+		case <-process.Done():
+			return process.Wait()
+		case sig := <-l.signals:
+			process.Signal(sig.(syscall.Signal))
+		case <-lock.Renewed():
+			if lost != nil {
+				process.SetDeadline(deadlineOf(lock))
+			}
+		case <-lost:
+			lost, deadline = nil, deadlineOf(lock)
+			if early := time.Until(deadline.TerminateAt); early > 0 { // the znode or the session was removed
+				deadline = supervisor.Deadline{TerminateAt: time.Now(), KillAt: deadline.KillAt.Add(-early)}
+			}
+			process.SetDeadline(deadline)
+			if l.verbose {
+				notef(cmd, "stopping the command: %v", context.Cause(lock.Context()))
+			}
+		}
+	}
+}
+
+// release releases the lock, and ends the session.
+func release(client *recipe.Client, lock *recipe.Lock) error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	err := lock.Unlock(ctx) // unlike Close, this waits for a connection
+	_ = client.Close(ctx)   // a session that holds nothing may as well expire
+	return err
+}

@@ -1,0 +1,137 @@
+package recipes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/supervisor"
+)
+
+// stopSignals end a wait. While the wrapped command runs, they are forwarded to it.
+var stopSignals = []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM}
+
+// wrapper is what lock and register share: the arguments PATH -- COMMAND, signals, and the exit status.
+type wrapper struct {
+	connectFlags
+	killAfter duration
+
+	path    string
+	command supervisor.Command
+	signals chan os.Signal
+}
+
+func (w *wrapper) bind(cmd *cobra.Command) {
+	w.killAfter = duration(10 * time.Second)
+	cmd.Flags().Var(&w.killAfter, "kill-after", "the time from SIGTERM to SIGKILL for processes that the command leaves behind when it exits")
+	w.bindACL(cmd)
+	w.connectFlags.bind(cmd, 10*time.Second)
+}
+
+// prepare checks the command line, and begins to catch signals.
+func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
+	own, command := splitAtDash(cmd, args)
+	if len(own) != 1 || len(command) == 0 {
+		return remote.Errorf(remote.Usage, "want a path, two dashes and a command, as in: %s", cmd.Example)
+	}
+	if w.path, err = znodePath(own[0]); err != nil {
+		return err
+	}
+	executable, err := exec.LookPath(command[0])
+	if err != nil && !errors.Is(err, exec.ErrDot) { // like a shell, accept a PATH that lists the current directory
+		return cannotStart(command[0], errors.Unwrap(err))
+	}
+	w.command = supervisor.Command{Path: executable, Args: command, Env: os.Environ(), KillAfter: time.Duration(w.killAfter)}
+	if err := w.resolve(cmd); err != nil {
+		return failed(err)
+	}
+	w.signals = make(chan os.Signal, 16)
+	signal.Notify(w.signals, supervisor.CatchableSignals(stopSignals...)...)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed standard error must not kill the command
+	return nil
+}
+
+func cannotStart(name string, cause error) error {
+	status := statusCannotExecute
+	if errors.Is(cause, exec.ErrNotFound) || errors.Is(cause, fs.ErrNotExist) {
+		status = statusNotFound
+	}
+	return &ExitError{status, fmt.Errorf("cannot run %q: %w", name, cause)}
+}
+
+// failed gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
+func failed(err error) error {
+	if exit, ok := errors.AsType[*ExitError](err); ok {
+		return exit
+	}
+	if remote.CodeOf(err) == remote.Usage {
+		return err
+	}
+	return &ExitError{statusFailed, explainRefusal(err)}
+}
+
+// interruptible calls wait with a context that a signal cancels. After a signal it returns an ExitError, even if wait
+// has succeeded.
+func (w *wrapper) interruptible(wait func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- wait(ctx) }()
+	select {
+	case err := <-done:
+		return err
+	case sig := <-w.signals:
+		cancel()
+		<-done
+		return &ExitError{Status: 128 + int(sig.(syscall.Signal))}
+	}
+}
+
+// start starts the wrapped command. From now on, w.signals also receives the signals that only have to be forwarded.
+func (w *wrapper) start() (*supervisor.Process, error) {
+	signal.Notify(w.signals, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT)
+	if tty, err := os.Open("/dev/tty"); err == nil {
+		tty.Close()
+		signal.Notify(w.signals, syscall.SIGTSTP) // the supervisor suspends this process once the command is suspended
+	}
+	return supervisor.Start(w.command)
+}
+
+// asksToStop reports whether a signal is meant to end the command. SIGHUP is not: servers take it as a reload.
+func asksToStop(sig os.Signal) bool {
+	return sig != syscall.SIGHUP && slices.Contains(stopSignals, sig.(syscall.Signal))
+}
+
+// exitLike returns the error that makes this process end as the wrapped command has.
+func (w *wrapper) exitLike(result supervisor.Result) error {
+	if result.StartError != 0 {
+		return cannotStart(w.command.Args[0], result.StartError)
+	}
+	if result.Signal == syscall.SIGINT && term.IsTerminal(syscall.Stdin) {
+		// After Ctrl-C, a shell leaves a loop or a script only if its child has died of the signal. A script's shell also
+		// has to get the signal itself, which it has not while the command had the terminal.
+		target := os.Getpid()
+		if result.HadTerminal {
+			target = -syscall.Getpgrp()
+		}
+		signal.Reset(syscall.SIGINT)
+		if syscall.Kill(target, syscall.SIGINT) == nil {
+			time.Sleep(100 * time.Millisecond) // another thread may handle the signal, unless it is ignored
+		}
+	}
+	if result.Status() == 0 {
+		return nil
+	}
+	return &ExitError{Status: result.Status()}
+}

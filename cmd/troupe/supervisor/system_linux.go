@@ -1,0 +1,90 @@
+package supervisor
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// ownExecutable returns a path that stays valid when an upgrade replaces the binary while a standby waits for its lock.
+func ownExecutable() (string, error) { return "/proc/self/exe", nil }
+
+// becomeSubreaper makes this process adopt its orphaned descendants, which init would otherwise do.
+func becomeSubreaper() error {
+	return os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))
+}
+
+func commandAttributes() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+}
+
+// killGroupOnExit makes the kernel kill a process group when this process ends, however it ends. It opens a pipe whose
+// ends both ask for SIGKILL instead of SIGIO: closing either end signals the owner of the other.
+//
+// A sandbox may lack these operations. That is no error, because the wrapper also kills the group if this process dies.
+func killGroupOnExit(group int) {
+	var ends [2]int
+	if unix.Pipe2(ends[:], unix.O_CLOEXEC) != nil {
+		return
+	}
+	for _, fd := range ends {
+		for _, setting := range [][2]int{{unix.F_SETOWN, -group}, {unix.F_SETSIG, int(unix.SIGKILL)}, {unix.F_SETFL, unix.O_ASYNC}} {
+			if _, err := unix.FcntlInt(uintptr(fd), setting[0], setting[1]); err != nil {
+				return
+			}
+		}
+	}
+}
+
+func hasChildren() bool {
+	var info unix.Siginfo
+	return !errors.Is(unix.Waitid(unix.P_ALL, 0, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil), unix.ECHILD)
+}
+
+// descendants returns the living descendants of this process, without the excluded ones and their descendants.
+func descendants(excluded []process) (found []process) {
+	if self, err := os.Readlink("/proc/self"); err != nil || self != strconv.Itoa(os.Getpid()) || !hasChildren() {
+		return nil // the ids in the /proc of another PID namespace would name the wrong processes
+	}
+	entries, _ := os.ReadDir("/proc") // a partial listing is as good as it gets
+	children := map[int][]process{}
+	for _, entry := range entries {
+		if p, alive := readProcess(entry.Name()); alive && !slices.ContainsFunc(excluded, func(e process) bool { return e.pid == p.pid }) {
+			children[p.parent] = append(children[p.parent], p)
+		}
+	}
+	found = children[os.Getpid()]
+	for i := 0; i < len(found); i++ {
+		found = append(found, children[found[i].pid]...)
+		delete(children, found[i].pid)
+	}
+	return found
+}
+
+// readProcess reads an entry of /proc. A zombie is alive only if it has other threads.
+func readProcess(name string) (p process, alive bool) {
+	var err error
+	if p.pid, err = strconv.Atoi(name); err != nil {
+		return p, false
+	}
+	stat, err := os.ReadFile("/proc/" + name + "/stat")
+	if err != nil {
+		return p, false
+	}
+	var state string
+	// The fields follow the name in parentheses, which may contain anything.
+	if _, err := fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &p.parent, &p.group); err != nil {
+		return p, false
+	}
+	if state != "Z" {
+		return p, true
+	}
+	threads, _ := os.ReadDir("/proc/" + name + "/task") // empty if the process has been reaped meanwhile
+	return p, len(threads) > 1
+}
