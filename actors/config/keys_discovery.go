@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -142,7 +141,6 @@ func (p *parser) checkDiscovery() {
 	if _, ok := p.entries["ensemble.replaceAfter"]; !ok {
 		c.Gather.ReplaceAfter = 10 * time.Minute
 	}
-	c.InitLimit, c.SyncLimit = cmp.Or(c.InitLimit, 10), cmp.Or(c.SyncLimit, 5)
 }
 
 // bindsAdvertisedAddress reports whether the quorum port binds only the advertised address. It does if that is an IP address, which

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -12,8 +13,8 @@ const maxTicks = 1<<16 - 1
 // quorumKeys returns the keys about the links between servers.
 func quorumKeys(c *Config) []Key {
 	return []Key{
-		supported("initLimit", "", "how many ticks a server may take to connect to the leader and synchronize", number(&c.InitLimit, 1, maxTicks, "a number of ticks")),
-		supported("syncLimit", "", "how many ticks a follower may lag behind the leader", number(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
+		supported("initLimit", "10", "how many ticks a server may take to connect to the leader and synchronize", number(&c.InitLimit, 1, maxTicks, "a number of ticks")),
+		supported("syncLimit", "5", "how many ticks a follower may lag behind the leader", number(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
 		supported("peerTimeout", "1000", "the time in milliseconds after which a silent peer is considered down; at most syncLimit ticks",
 			millis(&c.PeerTimeout, 50, math.MaxInt32, "a time")),
 		supported("quorumListenOnAllIPs", "false", "whether the quorum port listens on all interfaces, rather than only on the address in the server.N line",
@@ -35,18 +36,13 @@ func quorumKeys(c *Config) []Key {
 	}
 }
 
-// checkLimits requires initLimit and syncLimit in an ensemble, and checks peerTimeout against them.
+// checkLimits gives an ensemble the defaults of initLimit and syncLimit, and checks peerTimeout against them.
 func (p *parser) checkLimits() {
 	c := &p.cfg
 	if !c.Ensemble() {
 		return
 	}
-	if _, ok := p.entries["initLimit"]; !ok && !c.Gather.Enabled() {
-		p.missing("initLimit", "not set; want the number of ticks that a server may take to connect to the leader and synchronize, usually 10")
-	}
-	if _, ok := p.entries["syncLimit"]; !ok && !c.Gather.Enabled() {
-		p.missing("syncLimit", "not set; want the number of ticks that a follower may lag behind the leader, usually 5")
-	}
+	c.InitLimit, c.SyncLimit = cmp.Or(c.InitLimit, 10), cmp.Or(c.SyncLimit, 5)
 	limit := c.TickTime * time.Duration(c.SyncLimit)
 	if limit == 0 || c.PeerTimeout <= limit {
 		return

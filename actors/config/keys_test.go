@@ -30,6 +30,9 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 		if k.Default == "" || strings.HasPrefix(k.Name, clientPrefix) {
 			continue
 		}
+		if k.Name == "initLimit" || k.Name == "syncLimit" {
+			continue // only an ensemble has them: see TestLimits_DefaultInAnEnsemble
+		}
 		line := k.Name + "=" + k.Default
 		got, warnings, err := parseString(enough + line + "\n")
 		got.Admin.Address = base.Admin.Address // any admin key makes the admin server listen on all interfaces
