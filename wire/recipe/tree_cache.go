@@ -52,7 +52,13 @@ func (t *treeCache) refresh(ctx context.Context, conn *connection, changed []str
 			switch err := errs[i]; {
 			case err == nil:
 				pending = append(pending, t.store(znode, results[i])...)
-			case errors.Is(err, wire.NoNode), errors.Is(err, wire.NoAuth) && t.skipUnreadable && znode != t.root:
+			case errors.Is(err, wire.NoNode):
+				t.forget(znode)
+				// The znode may have been created again before its parent was listed, and then no watch would report it.
+				if parent := path.Dir(znode); t.isListed(znode) && !slices.Contains(pending, parent) {
+					pending = append(pending, parent)
+				}
+			case errors.Is(err, wire.NoAuth) && t.skipUnreadable && znode != t.root:
 				t.forget(znode)
 			default:
 				return err
@@ -86,13 +92,16 @@ func (t *treeCache) levelOf(znode string) int {
 	return strings.Count(znode[len(strings.TrimSuffix(t.root, "/")):], "/")
 }
 
+// isListed reports whether a znode is among the cached children of its parent.
+func (t *treeCache) isListed(znode string) bool {
+	_, found := slices.BinarySearch(t.znodes[path.Dir(znode)].children, path.Base(znode))
+	return found
+}
+
 // store records a znode, forgets the children that it has lost, and returns the paths of those that have to be read.
 func (t *treeCache) store(znode string, current cachedZnode) (unread []string) {
-	if znode != t.root {
-		// The parent's list is authoritative: its watch reports the znode if the list is out of date.
-		if _, listed := slices.BinarySearch(t.znodes[path.Dir(znode)].children, path.Base(znode)); !listed {
-			return nil
-		}
+	if znode != t.root && !t.isListed(znode) {
+		return nil // if the parent's list is out of date, its watch reports that
 	}
 	for _, name := range t.znodes[znode].children {
 		if _, found := slices.BinarySearch(current.children, name); !found {
