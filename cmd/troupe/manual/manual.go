@@ -42,6 +42,8 @@ type Page struct {
 var Pages = []Page{
 	{GettingStarted, ContentsPage, "the table of contents of the manual", []string{"tasks"}},
 	{GettingStarted, "quickstart", "run a server and an ensemble on your own machine", nil},
+	{GettingStarted, "concepts", "znodes, versions, sessions, watches and fencing tokens", nil},
+	{GettingStarted, "recipes", "locks, failover, service registration and live configuration", nil},
 	{GettingStarted, "overview", "how Troupe works, and the equivalents of etcd's commands", nil},
 	{GettingStarted, "install", "source, Debian package, archive, container image", nil},
 	{GettingStarted, "production", "deploy three servers with mTLS, SASL, systemd, backups and alerts", []string{"secure"}},
