@@ -14,6 +14,8 @@ type RestoreRecord struct {
 	peermsg.RestorePoint
 	// ReplacedDataDir is the name of the directory in dataDir to which the restore moved the previous data; "" if there were none.
 	ReplacedDataDir string `json:"replaced,omitempty"`
+	// Ancestors are the cluster ids of the ensembles that the restored data descend from, oldest first.
+	Ancestors []string `json:"ancestors,omitempty"`
 }
 
 // RestoreRecordFile holds a RestoreRecord as JSON. Releases up to commit a337e7b8 ignore the file, and a restore by them

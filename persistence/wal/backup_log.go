@@ -28,6 +28,28 @@ func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog {
 	return &CommittedLog{log: l, LastZxid: upto}
 }
 
+// Source returns the log that this is a view of, for reading its metadata.
+func (c *CommittedLog) Source() *Log { return c.log }
+
+// LineageID returns the id by which a backup recognizes this log's data: the cluster id or, because a standalone server
+// has none, an id made from the time at which the log was first opened. It is "" if the log has neither.
+func (l *Log) LineageID() (string, error) {
+	if id := l.ClusterID(); id != "" {
+		return id, nil
+	}
+	l.write.Lock()
+	defer l.write.Unlock()
+	v, err := l.db.Get(keySince)
+	if err != nil {
+		return "", err
+	}
+	opened, err := ldb.DecodeUint(v, 8)
+	if err != nil || opened == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("standalone-%x", opened), nil
+}
+
 // Read is like Log.Read, but returns no record after c.LastZxid.
 func (c *CommittedLog) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from > c.LastZxid {

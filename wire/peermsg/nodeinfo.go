@@ -68,6 +68,9 @@ type NodeInfo struct {
 	AdminClaim    *AdminTicket   `json:"AdminClaim,omitempty"`
 	AdminRequest  *AdminRequest  `json:"AdminRequest,omitempty"`
 	AdminResponse *AdminResponse `json:"AdminResponse,omitempty"`
+
+	// BackupTunnel asks, or in a response agrees, to use the connection for the admin requests of a backup.
+	BackupTunnel bool `json:"BackupTunnel,omitempty"`
 }
 
 // MembershipRequest is a change that a server asks of the leader of a self-managed ensemble.

@@ -50,10 +50,10 @@ type command struct {
 	answer  func(s *commandService, q *query, o *object)
 }
 
-// isBulkTransfer reports whether a command transfers large amounts of data: a snapshot or the WAL. Such a command bypasses the
-// worker pool, and has its own rate limit.
+// isBulkTransfer reports whether a command transfers large amounts of data: a snapshot or the WAL, or
+// prepares for that. Such a command may take long, and bypasses the worker pool.
 func (c *command) isBulkTransfer() bool {
-	return c.name == "snapshot" || c.name == "transactions" || c.name == "restore"
+	return c.name == "snapshot" || c.name == "transactions" || c.name == "restore" || c.name == "backup_barrier"
 }
 
 // key returns the key by which concurrent identical requests are coalesced into one response, or "" if this request
@@ -95,6 +95,7 @@ func (q *query) fail(o *object, status int, why string) {
 
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
+	{"backup_barrier", nil, treeStats, access.RightReadAll, (*commandService).backupBarrier},
 	{"configuration", []string{"conf", "config"}, treeStats, access.RightReadMetrics, (*commandService).configuration},
 	{"connection_stat_reset", []string{"crst"}, treeStats, access.RightResetStats, (*commandService).resetConnections},
 	{"connections", []string{"cons"}, treeStats, access.RightReadMetrics, (*commandService).connections},

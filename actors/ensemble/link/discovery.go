@@ -58,6 +58,9 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	case info.AdminOffer != nil:
 		n.serveAdminOffer(ctx, a, c, *info.AdminOffer)
 		return credentials.ErrConnDispatched
+	case info.BackupTunnel:
+		n.serveBackupTunnel(a, c)
+		return credentials.ErrConnDispatched
 	case info.AdminClaim != nil:
 		answer.AdminRequest = n.relay.takeOffered(*info.AdminClaim)
 	case info.UsageRequest:
@@ -104,14 +107,22 @@ func (n *Network) ExchangeNodeInfo(ctx context.Context, address string, info pee
 // dialDiscovery connects to an address and authenticates.
 func (n *Network) dialDiscovery(ctx context.Context, address string) (net.Conn, error) {
 	c, err := n.Resolver().Dial(ctx, address)
-	if err != nil || !n.o.Security.authenticates() {
-		return c, err
+	if err != nil {
+		return nil, err
+	}
+	return secureDiscovery(ctx, c, address, n.o.Security)
+}
+
+// secureDiscovery authenticates a new discovery connection, and closes it if that fails.
+func secureDiscovery(ctx context.Context, c net.Conn, address string, security Security) (net.Conn, error) {
+	if !security.authenticates() {
+		return c, nil
 	}
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
-	terms := n.o.Security.config(true, []string{strings.TrimSuffix(host, ".")})
+	terms := security.config(true, []string{strings.TrimSuffix(host, ".")})
 	terms.NextProtos = []string{discoveryProtocol}
 	secured := tls.Client(c, terms)
 	if err := secured.HandshakeContext(ctx); err != nil {

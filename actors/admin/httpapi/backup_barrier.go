@@ -1,0 +1,126 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/actors/admin/monitor"
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/inject"
+	"troupe/cluster/node"
+	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/persistence/wal"
+	"troupe/wire"
+	"troupe/wire/client"
+	"troupe/wire/schema"
+)
+
+// barrierTimeout is how long a quorum may take to commit the barrier.
+const barrierTimeout = 10 * time.Second
+
+// backupBarrier starts a backup. It commits a transaction that changes no znode, and so proves that this server has
+// every write that the ensemble acknowledged before the time of that transaction, by the leader's clock. The response
+// also says which ensemble the data belong to. If no quorum commits the barrier, the field "unconfirmed" says why.
+func (s *commandService) backupBarrier(q *query, o *object) {
+	standalone, started := s.o.Info.Mode() == monitor.ModeStandalone, inject.Wall()
+	var membership string
+	var unconfirmed error
+	if !standalone { // a standalone server is its own quorum and its own leader
+		membership, unconfirmed = s.commitBarrier(q.Request)
+	}
+	log, err := s.o.RecentLog(snapshotTimeout)
+	if err == nil {
+		err = s.putLineage(o, log)
+	}
+	if err != nil {
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	covered := started.UnixMilli()
+	if !standalone {
+		covered, err = recordTime(log, log.LastZxid)
+		if unconfirmed == nil && covered == 0 {
+			unconfirmed = errors.Join(errors.New("the time of the last transaction is unknown"), err)
+		}
+	}
+	o.put("zxid", log.LastZxid.String())
+	o.put("time_ms", covered)
+	o.put("membership", membership)
+	if unconfirmed != nil {
+		o.put("unconfirmed", unconfirmed.Error())
+	}
+}
+
+// commitBarrier opens and closes a session, which a quorum has to commit. It returns the data of /zookeeper/config if a
+// reconfig has changed it.
+func (s *commandService) commitBarrier(r *http.Request) (membership string, err error) {
+	ctx, cancel := context.WithTimeout(r.Context(), barrierTimeout)
+	defer cancel()
+	dial := func(context.Context, string) (net.Conn, error) {
+		return s.o.DialInProcess(origin(r), []wire.ID{{Scheme: "super", ID: memberName}})
+	}
+	c, err := client.Dial(ctx, client.Options{Servers: []string{"this server"}, SessionTimeout: barrierTimeout, ConnectTimeout: barrierTimeout, Dial: dial})
+	if err != nil {
+		return "", fmt.Errorf("cannot open a session: %w", err)
+	}
+	if s.o.Info.Config.UsesLocalSessions() { // a local session is not logged
+		_, err = c.Multi(ctx)
+	}
+	if err == nil {
+		data, stat, failed := c.Get(ctx, znode.ConfigPath, false)
+		if failed == nil && stat.Mzxid != 0 && stat.Version == -1 {
+			membership = string(data)
+		}
+		err = failed
+	}
+	return membership, errors.Join(err, c.Close(ctx))
+}
+
+// putLineage adds the fields that tell this server's history from those of other ensembles, of restored ones, and of
+// copies of its disk.
+func (s *commandService) putLineage(o *object, log *wal.CommittedLog) error {
+	dataDir := s.o.Info.Config.DataDir
+	id, idErr := log.Source().LineageID()
+	record, recordErr := metadata.LoadRestoreRecord(dataDir, nil)
+	retired, retiredErr := metadata.RetiredClusterIDs(dataDir, nil)
+	oldest, oldestErr := recordTime(log, log.Source().TrimmedZxid()+1)
+	if err := errors.Join(idErr, recordErr, retiredErr, oldestErr); err != nil {
+		return err
+	}
+	history := log.Source().EpochHistory()
+	_, current := log.Source().Epochs()
+	tenures := []object{}
+	for _, t := range history.ValidUpToEpoch(max(current, log.LastZxid.Epoch())) {
+		tenures = append(tenures, object{{"epoch", int64(t.First)}, {"id", fmt.Sprint(t.Number)}})
+	}
+	o.put("cluster_id", id)
+	o.put("ancestors", append([]string{}, slices.Concat(retired, record.Ancestors)...))
+	// Only an import gives a standalone server an epoch history.
+	o.put("imported", strings.HasPrefix(id, node.ImportedClusterID) || log.Source().ClusterID() == "" && len(history) > 0)
+	o.put("tenures", tenures)
+	o.put("oldest_ms", oldest)
+	return nil
+}
+
+// recordTime returns the timestamp of the first record at or after a zxid, or 0 if the log has none.
+func recordTime(log *wal.CommittedLog, z wire.Zxid) (int64, error) {
+	entries, err := log.Read(z, 1)
+	if errors.Is(err, persistence.ErrLogTrimmed) {
+		return 0, nil
+	}
+	if err != nil || len(entries) == 0 {
+		return 0, err
+	}
+	r, err := schema.UnpackRecord(entries[0].Data)
+	if err != nil {
+		return 0, err
+	}
+	return r.Time, nil
+}
