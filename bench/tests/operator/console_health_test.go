@@ -47,18 +47,17 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b := browse(t, "en")
 	b.open(all[1].commands + "/console/")
 	b.await("document.querySelectorAll('#servers .notes a').length === 2 && document.querySelectorAll('#servers .good').length === 2")
+	b.await("document.querySelectorAll('#servers .resources').length === 3 && document.querySelectorAll('#servers .stop.safe').length === 3")
 	b.picture("others")
 	b.run("location.hash = '#sessions'")
-	link := fmt.Sprintf("[...document.querySelectorAll('#sessions-list a')].find((a) => a.href === '%s/console/#sessions/0x%x')", all[0].commands, uint64(c.SessionID()))
-	b.await(link)
-	b.run(link + ".click()")
-	b.await("document.querySelector('#sessions-list summary')?.textContent.includes('127.0.0.1:')")
+	b.await("/127.0.0.1:.*server 1/.test(document.querySelector('#sessions-list summary')?.textContent)")
 
 	b.open(all[1].commands + "/console/")
 	b.await("document.querySelectorAll('#servers li').length === 3")
 	b.await("document.getElementById('health').className === 'healthy' && document.getElementById('health-summary').textContent.includes('Failure tolerance: 1')")
 	all[0].Stop()
 	b.await("document.getElementById('badge').className === 'degraded' && document.getElementById('health-problems').textContent.includes('Server 1 is down')")
+	b.await("document.querySelectorAll('#servers .stop.unsafe').length === 2")
 	b.picture("degraded")
 	all[2].Stop()
 	b.await("document.getElementById('health').className === 'unavailable'")
@@ -67,6 +66,11 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b.picture("lost")
 	if led := b.run("[...document.querySelectorAll('#servers .lag')].filter((e) => e.textContent.includes('was the leader')).length"); led != "1" {
 		t.Errorf("the console marks %s servers as the former leader, want 1", led)
+	}
+	for _, page := range []string{"sessions", "tree", "load"} {
+		b.run(fmt.Sprintf("location.hash = %q", page))
+		b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && document.body.innerText.includes('not part of a quorum') && ", page) +
+			"!document.body.innerText.includes('ZooKeeper instance') && ![...document.querySelectorAll('h2')].some((h) => h.checkVisibility())")
 	}
 }
 

@@ -117,14 +117,10 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 // the server's history.
 func checkChartHasHistory(t *testing.T, b *browser, address string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); b.run("fetch('course').then((a) => a.json()).then(({ looks }) => looks.length > 3)") != "true"; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the server returns no history of its metrics")
-		}
-	}
+	b.await("fetch('own_overview?minutes=5').then((a) => a.json()).then(({ points }) => { window.filled = points.filter(Boolean).length; }) && window.filled > 2")
 	b.open(address)
 	b.await("document.querySelector('polyline')?.getAttribute('points').split(' ').length > " +
-		"performance.getEntriesByType('resource').filter((r) => r.name.includes('/monitor')).length")
+		"performance.getEntriesByType('resource').filter((r) => r.name.includes('/overview')).length")
 }
 
 // linesOf returns a script that counts the lines of the longest text that a selector matches.
@@ -137,7 +133,7 @@ func checkMobileLayout(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
 	for range 2 {
-		for _, page := range []string{"ensemble", "sessions", "load", "tree"} {
+		for _, page := range []string{"ensemble", "sessions", "load", "tree", "events"} {
 			b.run(fmt.Sprintf("location.hash = %q", page))
 			b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && (location.hash !== '#load' || document.querySelectorAll('td + td').length > 9)", page))
 			if wide := b.run("document.documentElement.scrollWidth"); wide != "320" {
@@ -181,8 +177,8 @@ func TestConsole_TakesPictureForTheManual(t *testing.T) {
 	b.do("Emulation.setScrollbarsHidden", map[string]any{"hidden": true}, nil)
 	b.open(all[0].commands + "/console/")
 	const points = "document.querySelector('polyline')?.getAttribute('points').split(' ').length"
-	for b.run("Boolean(document.querySelectorAll('#servers .good').length === 2 && "+points+" > 70)") != "true" {
-		time.Sleep(time.Second) // poll slowly: the chart gains a point every two seconds
+	for b.run("Boolean(document.querySelectorAll('#servers .good').length === 2 && "+points+" > 55)") != "true" {
+		time.Sleep(time.Second) // poll slowly: the chart gains a point every five seconds
 	}
 	b.picture("console")
 }

@@ -1,14 +1,15 @@
 import * as ensemble from './ensemble.js';
-import { followHealth } from './health.js';
+import * as events from './events.js';
+import { drawOutage, followHealth } from './health.js';
 import * as load from './load.js';
 import { byID, chooseLanguage, firstLanguage, place, say, switchLanguage, trouble } from './page.js';
 import * as sessions from './sessions.js';
 import * as tree from './tree.js';
 
-const pages = { ensemble, sessions, tree, load };
+const pages = { ensemble, sessions, tree, load, events };
 let current = '';
 
-// show shows the page that the address names: #ensemble, #sessions, #load, or #tree followed by a path.
+// show shows the page that the address names: #ensemble, #sessions, #load, #events, or #tree followed by a path.
 function show() {
   const { name, path } = place();
   const next = Object.hasOwn(pages, name) ? name : 'ensemble';
@@ -23,6 +24,7 @@ function show() {
   document.title = `${say(current)} – Troupe`;
   if (lost) document.querySelector(`#${current}-page h1`).focus();
   trouble();
+  drawOutage(current);
   pages[current].enter(path);
 }
 
@@ -37,4 +39,4 @@ byID('skip').addEventListener('click', (event) => {
 });
 addEventListener('hashchange', show);
 show();
-followHealth();
+followHealth(() => pages[current].enter(place().path));

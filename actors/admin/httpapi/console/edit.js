@@ -76,7 +76,7 @@ export function tools(path, z, data) {
   if (may.includes('admin')) all.push(button('editACL', () => openACL(path, z)));
   if (may.includes('create')) all.push(button('newChild', () => openCreator(path)));
   if (may.includes('delete')) all.push(button('delete', () => openRemover(path, z)));
-  return all.length ? [element('div', { class: 'choice' }, ...all)] : [];
+  return all;
 }
 
 function openEditor(path, z, data) {

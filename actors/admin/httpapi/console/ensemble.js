@@ -1,20 +1,53 @@
-import { chart } from './chart.js';
+import { eventRows } from './events.js';
 import { drawHealth, fetchHealth, setText } from './health.js';
-import { ask, byID, bytes, element, moment, number, request, say, send, translate, watch } from './page.js';
+import { drawCharts, fetchOverview, onSpanChange, resourceLine, resources } from './overview.js';
+import { ask, byID, bytes, element, moment, number, request, say, translate, watch } from './page.js';
 
 const every = 2000; // milliseconds between two updates, as between the server's samples
 const old = 10000; // milliseconds after which the leader's report counts as stale
 
-export const { enter, leave } = watch(question, draw, silent, () => every);
+const latestEvents = 4;
+
+let own = null; // this server's last answers
+let overview = null; // the members' last overview
+
+// The members are asked separately, because one that hangs must not delay the news that it is down.
+const thisServer = watch(question, draw, silent, () => every);
+const members = watch(askMembers, drawMembers, () => {}, () => every);
+
+export function enter() {
+  thisServer.enter();
+  members.enter();
+}
+
+export function leave() {
+  thisServer.leave();
+  members.leave();
+}
+
+onSpanChange(members.enter);
 
 async function question() {
   const [ready, health, monitor] = await Promise.all([request('../readyz'), fetchHealth(), ask('monitor').catch(notServing)]);
-  const [view, self, course] = await Promise.all([ask('servers'), ask('zabstate'), send('course')]);
-  return { ready: ready.text, health, monitor, view, self, looks: course.looks };
+  const [view, self] = await Promise.all([ask('servers'), ask('zabstate')]);
+  return { ready: ready.text, health, monitor, view, self };
+}
+
+async function askMembers() {
+  const monitor = own ? own.monitor : await ask('monitor').catch(notServing);
+  return Promise.all([fetchOverview(monitor?.uptime), ask(`events?limit=${latestEvents}`)]);
+}
+
+function drawMembers([answer, { events }]) {
+  overview = answer;
+  drawCharts(overview);
+  byID('latest-events').replaceChildren(...eventRows(events));
+  if (own) drawServers(own.view, own.health);
 }
 
 // silent clears the page while the server does not answer.
 function silent() {
+  own = null;
   drawHealth(null);
   setText(byID('role'), '');
   for (const id of ['checks', 'figures', 'servers', 'servers-note']) byID(id).replaceChildren();
@@ -26,7 +59,9 @@ function notServing(e) {
   return null;
 }
 
-function draw({ ready, health, monitor, view, self, looks }) {
+function draw(answers) {
+  const { ready, health, monitor, view, self } = answers;
+  own = answers;
   drawHealth(health);
   drawServers(view, health);
   setText(byID('role'), say(monitor?.server_state ?? 'none', view.leader_id));
@@ -34,18 +69,7 @@ function draw({ ready, health, monitor, view, self, looks }) {
     .filter(([, sign, , why]) => ![...health.problems, ...health.warnings].includes(why) && (sign !== '+' || monitor)); // the banner has those, and ticks would distract from an outage
   byID('checks').replaceChildren(...checks.map(([, sign, what, why]) =>
     element('li', { class: { '+': 'good', '-': 'bad', '!': 'warn' }[sign] }, `${{ '+': '✓', '-': '✗', '!': '⚠' }[sign]} ${say(`check ${what}`)}${sign === '+' ? '' : `: ${translate(why)}`}`)));
-  byID('figures').replaceChildren(...charts(looks), ...(monitor ? figures(monitor, self.last_zxid ?? view.last_zxid) : []));
-}
-
-// charts draws the server's samples. They stay during an outage, and show when it began.
-function charts(looks) {
-  const samples = looks.slice(1).map((now, i) => {
-    const then = looks[i];
-    const rate = (count) => (now.requests < then.requests ? null : (Math.max(count, 0) * 1000) / (then.ago_ms - now.ago_ms)); // null if the counters were reset
-    const writes = now.writes - then.writes;
-    return { ago: now.ago_ms, reads: rate(now.requests - then.requests - writes), writes: rate(writes), p50: now.p50_ms ?? null, p95: now.p95_ms ?? null, p99: now.p99_ms ?? null };
-  });
-  return [chart(say('rate'), samples, { reads: say('reads'), writes: say('writes') }), chart(say('latency'), samples, { p50: 'p50', p95: 'p95', p99: 'p99' })];
+  byID('figures').replaceChildren(...(monitor ? figures(monitor, self.last_zxid ?? view.last_zxid) : []));
 }
 
 function figures(m, zxid) {
@@ -76,12 +100,17 @@ function drawServers(view, health) {
     const state = server.leads || server.led ? element('span', { class: `lag ${server.leads ? 'leader' : ''}` }, say(server.leads ? 'leads' : 'led'))
       : element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind));
     if (server.console && !server.this) notes.push(element('a', { href: server.console }, say('itsConsole')));
+    const its = overview?.servers.find((s) => s.id === server.id)?.overview;
+    const stop = led && member && member.state !== 'down' ? [element('span', { class: `stop ${member.safe_to_stop ? 'safe' : 'unsafe'}` }, say(member.safe_to_stop ? 'safeToStop' : 'unsafeToStop'))] : [];
     return element('li', null, element('b', null, String(server.id)), element('span', { class: 'address' }, server.listed ? server.server_addresses.join(', ') : say('unlisted')), state,
-      ...(notes.length ? [element('span', { class: 'notes' }, ...notes.flatMap((note, i) => (i ? [' · ', note] : [note])))] : []));
+      ...(notes.length ? [element('span', { class: 'notes' }, ...notes.flatMap((note, i) => (i ? [' · ', note] : [note])))] : []), ...stop, ...(its ? [resourceLine(its)] : []));
   });
+  const standalone = !rows.length && overview?.servers[0].overview;
   setText(byID('servers-title'), say(led || !rows.length ? 'servers' : 'serversThen'));
+  const focused = byID('servers').contains(document.activeElement) && document.activeElement.href;
   byID('servers').replaceChildren(...(rows.length ? rows : [element('li', null, say('alone'))]));
-  byID('servers-note').textContent = [note(view), view.held && say('held'), view.last_change && say('lastChange', view.last_change)].filter(Boolean).join(' ');
+  if (focused) [...byID('servers').querySelectorAll('a')].find((a) => a.href === focused)?.focus();
+  byID('servers-note').textContent = [standalone && resources(standalone).join(' · '), note(view), view.held && say('held'), view.last_change && say('lastChange', view.last_change)].filter(Boolean).join(' ');
 }
 
 // note returns the source and the age of the members' states.

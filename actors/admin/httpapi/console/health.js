@@ -57,8 +57,36 @@ export function drawHealth(h) {
   byID('health-problems').replaceChildren(...lines.map((line) => element('li', null, line)));
 }
 
-// followHealth keeps the header up to date, on every page.
-export async function followHealth() {
-  if (!document.hidden) drawBadge(await fetchHealth().then((h) => h.status, () => 'unreachable'));
-  setTimeout(followHealth, every);
+let outage = null; // the last report, if the ensemble was unavailable
+let page = '';
+
+// drawOutage explains an outage on a page. The ensemble's page has its own banner.
+export function drawOutage(name = page) {
+  page = name;
+  const shown = outage !== null && page !== 'ensemble';
+  byID('outage').hidden = !shown;
+  byID('main').classList.toggle('outage', shown);
+  if (!shown) return;
+  setText(byID('outage-title'), `${signs.unavailable} ${say('title unavailable')}`);
+  setText(byID('outage-summary'), summary(outage));
+  const lines = problems(outage);
+  if (byID('outage-problems').textContent !== lines.join('')) byID('outage-problems').replaceChildren(...lines.map((line) => element('li', null, line)));
+  const effect = say(`outage ${page}`);
+  if (byID('outage-effect').firstChild?.textContent !== effect) {
+    byID('outage-effect').replaceChildren(effect, ...(page === 'events' ? [] : [' ', element('a', { href: '#events' }, say('whatHappened'))]));
+  }
+}
+
+// followHealth keeps the header and the explanation of an outage up to date, on every page. It calls reload when an
+// outage begins or ends.
+export async function followHealth(reload) {
+  if (!document.hidden) {
+    const h = await fetchHealth().catch(() => null);
+    const before = outage;
+    outage = h?.status === 'unavailable' ? h : null;
+    drawBadge(h?.status ?? 'unreachable');
+    drawOutage();
+    if (!before !== !outage && page !== 'ensemble') reload();
+  }
+  setTimeout(followHealth, every, reload);
 }

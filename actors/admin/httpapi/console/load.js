@@ -6,7 +6,7 @@ const every = 3000; // milliseconds between two requests for the counters
 let before = null; // the counters of the last request
 
 const moving = watch(() => Promise.all([ask('monitor'), ask('top').catch((e) => {
-  if (e instanceof Refused) return null; // a server without a leader still has its counters
+  if (e instanceof Refused && e.status !== 200) return null; // 200 means an outage, which the page then explains
   throw e;
 })]), draw, clear, () => every);
 
@@ -94,6 +94,9 @@ async function lookAtSizes(shown) {
 // table draws a header and rows; the first column has texts, and the others have numbers.
 function table(id, names, rows) {
   const focused = byID(id).contains(document.activeElement) && document.activeElement.hash;
+  const title = (byID(id).closest('[role=region]') ?? byID(id)).previousElementSibling;
+  if (title.matches('h2')) title.hidden = !rows.length;
+  if (byID(id).closest('[role=region]')) byID(id).parentElement.hidden = !rows.length;
   const head = element('tr', null, ...names.map((name) => element('th', { scope: 'col' }, say(name))));
   byID(id).replaceChildren(...(rows.length ? [element('thead', null, head),
     element('tbody', null, ...rows.map((row) => element('tr', null, ...row.map((cell) => element('td', null, cell)))))] : []));

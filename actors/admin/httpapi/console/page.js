@@ -1,4 +1,5 @@
 import { words } from './translations.js';
+import { pageWords } from './translations_pages.js';
 
 export const byID = (id) => document.getElementById(id);
 
@@ -36,7 +37,7 @@ export function switchLanguage() {
 // say returns a text in the chosen language. {} stands for the next value, and {1} for the second.
 export function say(word, ...values) {
   let next = 0;
-  return (words[language][word] ?? word).replace(/\{(\d*)\}/g, (_, n) => values[n === '' ? next++ : Number(n)]);
+  return (pageWords[language][word] ?? words[language][word] ?? word).replace(/\{(\d*)\}/g, (_, n) => values[n === '' ? next++ : Number(n)]);
 }
 
 // translate returns a server's message in the chosen language if there is a translation. In that, {} stands for parts that vary.
@@ -105,7 +106,7 @@ export function treeLink(path, text = path) {
 export const sessionName = (id) => '0x' + BigInt.asUintN(64, BigInt(id)).toString(16);
 
 // parse reads JSON. Numbers that JavaScript would round, such as those of sessions, come as strings.
-const parse = (text) => JSON.parse(text.replace(/"(?:[^"\\]|\\.)*"|-?\d{16,}/g, (token) => (token[0] === '"' ? token : `"${token}"`)));
+const parse = (text) => JSON.parse(text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)));
 
 // Refused is the error for a command that has answered with an error.
 export class Refused extends Error {
@@ -129,6 +130,9 @@ export async function request(url, options = {}) {
 // ask returns a command's answer.
 export const ask = (command, headers = {}) => answered(`${document.documentElement.dataset.commands}/${command}`, { headers });
 
+// askMember returns a member's answer to a command. This server relays the request.
+export const askMember = (id, command) => answered(`../members/${id}/commands/${command}`, {});
+
 // send sends a request on behalf of the user who has logged in: a POST if there is a body, or else a GET.
 export const send = (what, body) => answered(what, body && { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
 
@@ -149,6 +153,7 @@ export function trouble(why = '') {
   const e = byID('trouble');
   if (e.textContent !== why) e.textContent = why;
   e.hidden = why === '';
+  byID('main').classList.toggle('failed', why !== ''); // during an outage, its explanation then replaces the page
 }
 
 // watch polls question while a page is shown, and passes each result to draw. On an error it calls clear. every returns

@@ -1,11 +1,12 @@
 import { open as openDialog } from './edit.js';
-import { ask, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
+import { ask, askMember, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
 
 const mostSessions = 200; // shown at a time; the filter finds the others
 const mostPaths = 200; // of one session
 
 let all = []; // sessions, in the order of their numbers
-let others = []; // servers with consoles of their own
+let missing = []; // the members that have not answered
+let visit = 0; // changes with each load, so that an earlier answer is not shown
 let order = 'id';
 
 // orders compare two sessions. Numbers are in descending order, and sessions without a user come last.
@@ -33,30 +34,51 @@ export function enter(wanted) {
 }
 
 async function load() {
+  const mine = ++visit;
   try {
-    const [connections, dump, watches, view, usage] = await Promise.all([ask('connections'), ask('dump'), ask('watches'), ask('servers'), ask('sessions')]);
-    others = view.servers.filter((server) => server.console && !server.this);
-    all = join([...connections.connections, ...connections.secure_connections], dump.session_id_to_ephemeral_paths, watches.session_id_to_watched_paths);
-    const byName = new Map(usage.sessions.map((u) => [u.session, u]));
-    for (const s of all) s.usage = byName.get(sessionName(s.id));
+    const [dump, view] = await Promise.all([ask('dump'), ask('servers')]);
+    const listed = view.servers.filter((server) => server.listed);
+    const members = await Promise.all((listed.length ? listed : [{ this: true }]).map(clientsOf));
+    if (mine !== visit) return;
+    missing = members.filter((m) => m.error);
+    all = join(members.filter((m) => !m.error), dump.session_id_to_ephemeral_paths);
     trouble();
   } catch (e) {
-    all = [];
+    if (mine !== visit) return;
+    all = missing = [];
     trouble(e.message);
   }
   draw();
 }
 
-// join returns the sessions, each with its connection, ephemerals and watches.
-function join(connections, ephemerals, watches) {
+// clientsOf returns a member's connections, watches and sessions, or why it has not answered.
+async function clientsOf(server) {
+  const get = (command) => (server.this ? ask(command) : askMember(server.id, command));
+  try {
+    const [connections, watches, usage] = await Promise.all(['connections', 'watches', 'sessions'].map(get));
+    return { id: server.id, connections: [...connections.connections, ...connections.secure_connections], watches: watches.session_id_to_watched_paths, usage: usage.sessions };
+  } catch (e) {
+    if (server.this) throw e;
+    return { id: server.id, error: e.message };
+  }
+}
+
+// join returns the sessions, each with its server, connection, ephemerals and watches.
+function join(members, ephemerals) {
   const found = new Map();
   const of = (id) => {
     if (!found.has(String(id))) found.set(String(id), { id: String(id), ephemerals: [], watches: [] });
     return found.get(String(id));
   };
-  for (const c of connections) if (String(c.session_id) !== '0') of(c.session_id).connection = c; // 0 has no session yet
+  for (const { id: server, connections, watches, usage } of members) {
+    const byName = new Map(usage.map((u) => [u.session, u]));
+    for (const connection of connections) {
+      if (String(connection.session_id) === '0') continue; // it has no session yet
+      Object.assign(of(connection.session_id), { server, connection, usage: byName.get(sessionName(connection.session_id)) });
+    }
+    for (const [id, paths] of Object.entries(watches)) of(id).watches = paths;
+  }
   for (const [id, paths] of Object.entries(ephemerals)) of(id).ephemerals = paths;
-  for (const [id, paths] of Object.entries(watches)) of(id).watches = paths;
   return [...found.values()].sort((a, b) => (BigInt(a.id) < BigInt(b.id) ? -1 : 1));
 }
 
@@ -71,7 +93,8 @@ function draw() {
   const shown = some.slice(0, mostSessions);
   const open = new Set([...document.querySelectorAll('#sessions-list details[open]')].map((e) => e.dataset.session));
   byID('sessions-count').textContent = all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length));
-  byID('sessions-list').replaceChildren(...shown.map((s) => row(s, open.has(s.id))));
+  byID('sessions-missing').replaceChildren(...missing.map((m) => element('p', { class: 'bad' }, say('notIncluded', m.id, m.error))));
+  byID('sessions-list').replaceChildren(...shown.map((s) => row(s, open.has(s.id) || (wanted !== '' && some.length === 1))));
 }
 
 function drawSorter() {
@@ -95,7 +118,8 @@ function endButton(s) {
   b.addEventListener('click', () => openDialog({ title: say('endSession'), about: `${sessionName(s.id)} ${users(s)}`, button: say('endSession'), bad: true, notes: [say('endWarning')],
     async act() {
       // Without a login, the caller is its address.
-      const { status, text } = await request(`${document.documentElement.dataset.commands}/end_session?session=${sessionName(s.id)}`, { method: 'POST', headers: { Authorization: 'ip' } });
+      const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`; // only its own server knows a local session
+      const { status, text } = await request(`${commands}/end_session?session=${sessionName(s.id)}`, { method: 'POST', headers: { Authorization: 'ip' } });
       if (status === 403) throw new Refused(status, say('endForbidden'));
       const why = text.startsWith('{') ? JSON.parse(text).error : text;
       if (why) throw new Refused(status, why);
@@ -107,8 +131,10 @@ function endButton(s) {
 function row(s, open) {
   const c = s.connection;
   const holds = [s.ephemerals.length && say('ephemeralCount', number(s.ephemerals.length)), watchCount(s) && say('watchCount', number(watchCount(s)))];
-  const columns = [c?.remote_socket_address ?? say('elsewhere'), users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)), holds.filter(Boolean).join(', ')];
-  const facts = [[say('client'), ...(c ? [c.remote_socket_address] : [say('elsewhere'), ...others.map((server) => element('a', { href: `${server.console}#sessions/${sessionName(s.id)}` }, say('lookAt', server.id)))])]];
+  const client = c?.remote_socket_address ?? say(missing.length ? 'maybeElsewhere' : 'disconnected');
+  const server = s.server === undefined ? '' : say('serverNumber', s.server);
+  const columns = [client, server, users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)), holds.filter(Boolean).join(', ')];
+  const facts = [[say('client'), c || missing.length ? client : say('willExpire')]];
   if (c) facts.push([say('timeout'), say('ms', number(c.session_timeout))], [say('last'), `${c.last_operation}, ${moment(c.last_response_time)}`], [say('average'), say('ms', number(c.avg_latency))]);
   if (s.ephemerals.length) facts.push([say('ephemeralPaths'), ...links(s.ephemerals)]);
   if (s.watches.length) facts.push([say('watchPaths'), ...links(s.watches)]);

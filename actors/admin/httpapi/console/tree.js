@@ -1,25 +1,35 @@
+import { childLinks, drawChildren, onPageChange, pageQuery, resetPage, rove } from './children.js';
 import { explain, forget, onChange, openLogin, recognize, tools, who } from './edit.js';
-import { ask, byID, definitions, element, moment, number, place, say, send, sessionName, stored, treeLink, trouble } from './page.js';
+import { ask, byID, definitions, element, moment, number, place, Refused, request, say, send, sessionName, stored, treeLink, trouble } from './page.js';
 
 const mostBytes = 64 << 10; // of data that are drawn
+const every = 1000; // milliseconds between two looks for changes, at least
 
 let path = '/';
 let visit = 0; // changes with each path, so that an answer for an earlier path is not shown
 let arrive; // the child that gets the focus when the next path is drawn; '' for the first one, undefined for none
 let form = ''; // of the data: text, json or hex; '' chooses by the data
+let timer = 0;
+let drawn = {}; // what the two halves of the page show; an unchanged one is not drawn again, which keeps the selection
 
 export function enter(wanted) {
+  if (wanted !== path) resetPage();
   path = wanted;
   byID('path').value = path;
+  drawn = {};
   return load();
 }
 
 export function leave() {
   visit++;
+  clearTimeout(timer);
 }
 
+// load shows the znode, and then follows its changes. It polls less often if the server takes long to answer.
 async function load() {
   const mine = ++visit;
+  const began = performance.now();
+  clearTimeout(timer);
   let znode;
   let failure;
   try {
@@ -32,30 +42,25 @@ async function load() {
   const refused = failure?.status === 401 || failure?.status === 403;
   trouble(failure ? explain(failure) : '');
   byID('may-not').hidden = !refused;
-  const inside = byID('znode').contains(document.activeElement);
-  byID('znode').replaceChildren(...(znode ? draw(znode) : []));
-  if (inside || arrive !== undefined) focusOn(arrive);
-  arrive = undefined;
+  draw(znode);
+  const poll = () => {
+    if (document.hidden || byID('dialog').open) timer = setTimeout(poll, every);
+    else load();
+  };
+  if (!refused) timer = setTimeout(poll, Math.max(every, 5 * (performance.now() - began)));
 }
 
 // focusOn moves the focus to a child, or to the path if there is none.
-function focusOn(name) {
-  const all = children();
+function focusOn(name, options) {
+  const all = childLinks();
   const child = name === undefined ? undefined : (all.find((a) => a.textContent === name) ?? all[0]);
   if (child) rove(child);
-  (child ?? document.querySelector('#crumbs [aria-current]') ?? byID('path')).focus();
-}
-
-const children = () => [...document.querySelectorAll('#children a')];
-
-// rove makes a child the only one that the Tab key reaches. The arrow keys reach the others.
-function rove(to) {
-  for (const a of children()) a.tabIndex = a === to ? 0 : -1;
+  (child ?? document.querySelector('#crumbs [aria-current]') ?? byID('path')).focus(options);
 }
 
 // find asks for the znode on behalf of the user who has logged in, or else of the caller's address.
 async function find() {
-  const wanted = `znode?path=${encodeURIComponent(path)}`;
+  const wanted = `znode?path=${encodeURIComponent(path)}&${pageQuery()}`;
   if (who()) {
     try {
       return await send(wanted);
@@ -67,28 +72,63 @@ async function find() {
   return ask(wanted, { Authorization: 'ip' });
 }
 
+// draw draws the halves of the page that have changed, and keeps the focus where it was.
 function draw(z) {
+  const focused = byID('znode').contains(document.activeElement) ? document.activeElement : null;
+  const child = focused?.matches('#children a') ? focused.textContent : undefined;
+  const now = z ? { content: JSON.stringify([z.path, z.stat.mzxid, z.stat.aversion, z.holder, z.may, z.data]), children: JSON.stringify([z.path, z.stat.num_children, z.offset, z.matching, z.children, z.child_details]) } : {};
+  byID('znode').hidden = !z;
+  if (!z || now.content !== drawn.content) {
+    const scrolled = drawn.content && document.querySelector('#znode pre')?.scrollTop;
+    byID('znode-content').replaceChildren(...(z ? content(z) : []));
+    if (scrolled) document.querySelector('#znode pre')?.scrollTo(0, scrolled);
+  }
+  if (!z) byID('children').replaceChildren();
+  else if (now.children !== drawn.children) drawChildren(z);
+  if (arrive !== undefined) {
+    focusOn(arrive);
+  } else if (focused && !focused.isConnected) {
+    const same = drawn.content && [...byID('znode-content').querySelectorAll(focused.tagName)].find((e) => e.matches('pre') || e.textContent === focused.textContent);
+    if (same && child === undefined) same.focus({ preventScroll: true });
+    else focusOn(drawn.content && child, { preventScroll: Boolean(drawn.content) });
+  }
+  arrive = undefined;
+  drawn = now;
+}
+
+function content(z) {
   const data = z.data === null ? null : Uint8Array.from(atob(z.data), (c) => c.charCodeAt(0));
   const s = z.stat;
-  const facts = [[say('created'), `${moment(s.ctime)} (${s.czxid})`], [say('changed'), `${moment(s.mtime)} (${s.mzxid})`], [say('version'), number(s.version)],
-    [say('length'), number(s.data_length)]];
+  const facts = [[say('znodeKind'), say(`znode ${z.kind}`)], [say('created'), `${moment(s.ctime)} (${s.czxid})`], [say('changed'), `${moment(s.mtime)} (${s.mzxid})`],
+    [say('version'), number(s.version)], [say('length'), number(s.data_length)]];
   if (String(s.ephemeral_owner) !== '0') facts.push([say('owner'), element('a', { href: `#sessions/${sessionName(s.ephemeral_owner)}` }, sessionName(s.ephemeral_owner))]);
   if (z.holder) facts.push([say('holder'), element('a', { id: 'holder', href: `#sessions/${sessionName(z.holder.session)}` }, sessionName(z.holder.session))]);
   facts.push([say('acl'), ...z.acl.map((a) => element('div', null, stored(`${a.scheme}:${a.id}:${a.perms}`)))]);
-  const list = element('div', { id: 'children', class: 'rows', role: 'tree', 'aria-label': say('children') }, ...z.children.map((name, i) => {
-    const a = treeLink((path === '/' ? '' : path) + '/' + name, name);
-    a.role = 'treeitem';
-    a.tabIndex = i ? -1 : 0;
-    if (name === z.holder?.name) a.dataset.note = say('holds');
-    return a;
-  }));
-  const note = z.children.length < s.num_children ? say('firstChildren', number(z.children.length), number(s.num_children)) : z.children.length ? '' : say('noChildren');
   return [
-    crumbs(),
-    definitions(facts), ...tools(path, z, data),
+    crumbs(), definitions(facts), element('div', { class: 'choice' }, ...tools(path, z, data), ...(/^\/zookeeper(\/|$)/.test(path) ? [] : [exportButton()])),
+    element('p', { id: 'export-failure', class: 'bad', role: 'alert' }),
     element('h2', null, say('data')), ...(data?.length ? drawData(data) : [element('p', null, say('noData'))]),
-    element('h2', null, `${say('children')} (${number(s.num_children)})`), ...(note ? [element('p', null, note)] : []), list, ...(z.children.length ? [element('p', { class: 'note keys' }, say('keys'))] : []),
   ];
+}
+
+// exportButton returns the button that downloads the subtree, in the format that 'troupe import' reads.
+function exportButton() {
+  const b = element('button', { id: 'export', type: 'button' }, say('exportSubtree'));
+  b.addEventListener('click', async () => {
+    const command = `export_subtree?path=${encodeURIComponent(path)}`;
+    const name = `${path.slice(path.lastIndexOf('/') + 1) || 'root'}.yaml`;
+    byID('export-failure').textContent = '';
+    try {
+      const { status, text } = await (who() ? request(command) : request(`${document.documentElement.dataset.commands}/${command}`, { headers: { Authorization: 'ip' } }));
+      if (!text.startsWith('#')) throw new Refused(status, text.startsWith('{') ? JSON.parse(text).error : text);
+      const link = element('a', { href: URL.createObjectURL(new Blob([text], { type: 'application/yaml' })), download: name });
+      link.click();
+      setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+    } catch (e) {
+      byID('export-failure').textContent = e.status === 413 ? say('exportTooLarge') : e.message;
+    }
+  });
+  return b;
 }
 
 // crumbs returns links to the znodes above this one, and to itself.
@@ -101,7 +141,7 @@ function crumbs() {
 
 // onKey handles the arrow keys: up and down choose a child, right opens it, and left goes to the parent.
 function onKey(event) {
-  const all = children();
+  const all = childLinks();
   const at = all.indexOf(event.target);
   if (event.altKey || event.ctrlKey || event.metaKey || (at < 0 && !event.target.closest('#crumbs'))) return;
   const here = place().path; // keys may come before the event hashchange of an earlier one
@@ -113,7 +153,7 @@ function onKey(event) {
     event.target.click();
   } else if (event.key === 'ArrowLeft' && here !== '/') {
     arrive = here.slice(here.lastIndexOf('/') + 1);
-    visit++;
+    leave();
     location.hash = treeLink(here.slice(0, here.lastIndexOf('/')) || '/').hash;
   } else {
     return;
@@ -199,6 +239,7 @@ byID('znode').addEventListener('click', (event) => {
   if (event.target.closest('#children a')) arrive = '';
 });
 byID('log-in').addEventListener('click', () => openLogin(path));
+onPageChange(load);
 onChange((next = path) => {
   if (next === path) load();
   else location.hash = treeLink(next).hash;
