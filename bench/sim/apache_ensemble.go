@@ -143,7 +143,8 @@ func (o *apacheEnsemble) tick() {
 		o.loseLeader()
 		return
 	}
-	if o.lackedQuorum = weak; o.hasQuorum && !o.hasCutOver() {
+	o.lackedQuorum = weak
+	if o.hasQuorum && !o.hasCutOver() {
 		o.propose(schema.Record{}, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/old%d", len(o.log)), ACL: wire.OpenACL}, nil)
 	}
 }

@@ -111,7 +111,8 @@ func (n *node) hasTakenOver() bool {
 func (n *node) learnerOptions() apache.Options {
 	d := n.disk
 	last, _ := d.log.last()
-	o := apache.Options{Self: byte(successor(n.id)), NewServerIDs: n.w.takeoverServerIDs(), IsVoter: d.votes, AcceptedEpoch: d.accepted, CurrentEpoch: last.Epoch(), LastZxid: last,
+	o := apache.Options{Self: byte(successor(n.id)), NewServerIDs: n.w.takeoverServerIDs(), IsVoter: d.votes, AcceptedEpoch: d.accepted,
+		CurrentEpoch: last.Epoch(), LastZxid: last,
 		CommittedZxid: n.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), NowMillis: n.wall()}
 	for _, e := range d.log.entries[d.log.indexAfter(n.tree.AppliedZxid()):] {
 		o.UnappliedTxns = append(o.UnappliedTxns, &peermsg.ApacheTxn{Record: e.record})

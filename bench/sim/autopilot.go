@@ -64,7 +64,8 @@ func (n *node) runAutopilot() {
 // view returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
 func (n *node) view() autopilot.LeaderView {
 	c, version := n.config()
-	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID, NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
+	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID,
+		NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
 	for i, s := range c.list.Servers {
 		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
 		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
@@ -85,7 +86,8 @@ func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated
 		return v
 	}
 	var err error
-	if v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsServerIDs: true}); err != nil {
+	v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsServerIDs: true})
+	if err != nil {
 		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)
 	}
 	return v

@@ -103,7 +103,8 @@ func (n *node) discoveryRound() {
 	}
 	for i, address := range addresses {
 		n.exchangeNodeInfo(address, n.info, func(c *peermsg.NodeInfo) {
-			if r.Answers = append(r.Answers, bootstrap.ProbeResult{Address: address, NodeInfo: c, LearnedFromProbe: i >= seeds}); len(r.Answers) == len(addresses) {
+			r.Answers = append(r.Answers, bootstrap.ProbeResult{Address: address, NodeInfo: c, LearnedFromProbe: i >= seeds})
+			if len(r.Answers) == len(addresses) {
 				n.decide(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r)))
 			}
 		})
@@ -202,7 +203,8 @@ func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 		return
 	}
 	disk := n.disk.memberState.DiskID
-	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).QuorumConfig().QuorumRuleText(), "\n", " "))
+	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID,
+		strings.ReplaceAll(w.parse(b.Membership).QuorumConfig().QuorumRuleText(), "\n", " "))
 	if len(w.history.links) == 0 && b.InitialCluster != "" {
 		w.current = w.parse(b.Membership).QuorumConfig()
 		for id := range w.disks {

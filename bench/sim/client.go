@@ -95,7 +95,8 @@ type client struct {
 
 func newClient(w *world, id int) *client {
 	least := 300 + 12*int(w.params.lag/time.Millisecond)
-	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))), onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), saw: make(map[*register]int32)}
+	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))),
+		onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), saw: make(map[*register]int32)}
 	w.after(w.randUpTo(500*time.Millisecond), c.wake)
 	return c
 }
@@ -149,7 +150,8 @@ func (c *client) connect(n *node) {
 			c.timeout *= 2
 		}
 	}
-	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: []byte{byte(c.id)}, LastZxidSeen: c.seen, ReadOnly: c.acceptsReadOnly, HasReadOnly: true}
+	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: []byte{byte(c.id)}, LastZxidSeen: c.seen,
+		ReadOnly: c.acceptsReadOnly, HasReadOnly: true}
 	c.since, c.lastHeard, c.open, c.ready = w.now, w.now, nil, false
 	c.tracef("connects to %d, session %v", n.id, c.session)
 	k := c.conn

@@ -104,7 +104,8 @@ func (c *conn) received(f connection.Frame) {
 			c.n.w.history.heard(c.session, c.n)
 		}
 	}
-	if c.unread = append(c.unread, f); len(c.unread) == 1 {
+	c.unread = append(c.unread, f)
+	if len(c.unread) == 1 {
 		c.schedule(new(time.Duration), c.n.w.randUpTo(maxActorDelay), c.read)
 	}
 }
@@ -216,7 +217,8 @@ func (c *conn) leaderLost() {
 func (c *conn) leaderFound(term int) {
 	leader := c.n.leaderInfo()
 	c.schedule(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
-		if c.roleID = term; term == c.n.roleID {
+		c.roleID = term
+		if term == c.n.roleID {
 			c.sessionHandler = c.n.clients
 		}
 		c.SetLeader(leader)

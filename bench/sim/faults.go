@@ -304,7 +304,8 @@ func (w *world) notConverged() string {
 	}
 	for _, n := range w.nodes {
 		if n.tree.AppliedZxid() != leader.leader.LastProposed() || n.tree.Digest() != leader.tree.Digest() {
-			return fmt.Sprintf("%v is at zxid %v with digest %x, the leader at zxid %v with digest %x", n, n.tree.AppliedZxid(), n.tree.Digest(), leader.tree.AppliedZxid(), leader.tree.Digest())
+			return fmt.Sprintf("%v is at zxid %v with digest %x, the leader at zxid %v with digest %x", n, n.tree.AppliedZxid(), n.tree.Digest(),
+				leader.tree.AppliedZxid(), leader.tree.Digest())
 		}
 	}
 	live, local := 0, 0

@@ -51,7 +51,8 @@ type register struct {
 }
 
 func (w *world) newGlobalHistory(registers int) globalHistory {
-	c := globalHistory{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState), discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
+	c := globalHistory{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState),
+		discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
 		states: make(map[peermsg.JoinAttemptID]*state), synced: make(map[uint64]uint64)}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
@@ -135,8 +136,9 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
-		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now, agreed: make(map[schema.SessionGeneration]int32),
-			heard: make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.SessionGeneration, len(w.nodes)+1)}
+		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now,
+			agreed: make(map[schema.SessionGeneration]int32),
+			heard:  make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.SessionGeneration, len(w.nodes)+1)}
 		for _, n := range w.nodes {
 			w.history.granted(n, r.Session, s.Timeout)
 		}

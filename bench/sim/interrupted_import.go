@@ -58,7 +58,8 @@ func (w *world) countDiskWrite() {
 	if p == nil {
 		return
 	}
-	if w.result.DiskWrites++; w.result.DiskWrites != p.FailAfterDiskWrites {
+	w.result.DiskWrites++
+	if w.result.DiskWrites != p.FailAfterDiskWrites {
 		return
 	}
 	w.after(0, func() {
@@ -68,7 +69,8 @@ func (w *world) countDiskWrite() {
 			if n.alive && (p.FailingServer == i || p.FailingServer == PowerLossOnAllServers) {
 				n.crash(true)
 			}
-			if n.discarded = p.FailingServer == i; !n.discarded {
+			n.discarded = p.FailingServer == i
+			if !n.discarded {
 				w.after(w.randUpTo(200*time.Millisecond), n.boot)
 			}
 		}

@@ -11,7 +11,8 @@ import (
 func failAtEveryDiskWrite(t *testing.T, setup InitialDeployment, servers int, p ImportFailurePlan) {
 	t.Run(fmt.Sprintf("%v,%d,%+v", setup, servers, p), func(t *testing.T) {
 		for p.FailAfterDiskWrites = 1; ; p.FailAfterDiskWrites++ {
-			o := Options{Seed: uint64(number(t, "TROUPE_SIM_FIRST", 0)), Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Deployment: setup, Servers: servers}, Import: &p}
+			o := Options{Seed: uint64(number(t, "TROUPE_SIM_FIRST", 0)), Scenario: OperatorMistakes,
+				OperatorPlan: &OperatorPlan{Deployment: setup, Servers: servers}, Import: &p}
 			if os.Getenv("TROUPE_SIM_TRACE") != "" {
 				o.Trace = func(line string) { fmt.Println(line) }
 			}

@@ -118,7 +118,8 @@ func (p *pair) reconnect() {
 func (p *pair) connect() {
 	w := p.w
 	p.trying = false
-	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].acceptsConnections() || !p.n[1].acceptsConnections() || !w.quorumsIntersect(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
+	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].acceptsConnections() || !p.n[1].acceptsConnections() ||
+		!w.quorumsIntersect(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
 		return
 	}
 	if !handshakeSucceeds(p.n[0], p.n[1]) {

@@ -124,7 +124,9 @@ type machineConfig struct {
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
-	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), managed: w.o.Scenario == SelfManagedScaling}, id: id, installedVersion: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current, rate: 1 + (w.rnd.Float64()-0.5)/20, ahead: w.rnd.Int64N(5000)}
+	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), managed: w.o.Scenario == SelfManagedScaling}, id: id,
+		installedVersion: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current,
+		rate: 1 + (w.rnd.Float64()-0.5)/20, ahead: w.rnd.Int64N(5000)}
 	n.disk = newDisk(w, n)
 	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.oneIn(w.params.localOdds), w.oneIn(4) != w.params.upgrades
 	return n
@@ -202,7 +204,8 @@ func (n *node) boot() {
 	if n.maxVersion >= schema.ClusterVersionKeeperOps {
 		n.responder.SetKeeperInfo(responder.KeeperInfo{Features: wire.AllFeatures})
 	}
-	if n.local = nil; n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
+	n.local = nil
+	if n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
 		n.local = sessions.NewLocal(n.id, 2*tickEvery, n.now(), n.wall())
 	}
 	n.readRules()
@@ -342,7 +345,8 @@ func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 		n.tracef("<- %d %s", from, show(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
-		if s := n.streams[from]; n.w.operatorState != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // the link is no longer allowed: one of the two servers has received data since the handshake
+		// the link is no longer allowed: one of the two servers has received data since the handshake
+		if s := n.streams[from]; n.w.operatorState != nil && n.refuses(s.p.n[1-s.p.side(n)]) {
 			s.sever([2]time.Duration{})
 			return
 		}

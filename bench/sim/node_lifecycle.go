@@ -101,7 +101,8 @@ func (n *node) DropLinks() { n.severAll() }
 
 // ReportSplitBrain implements lifecycle.Host.
 func (n *node) ReportSplitBrain(f lifecycle.ReportSplitBrain) {
-	if n.conflict = f.Peer; f.Peer != nil {
+	n.conflict = f.Peer
+	if f.Peer != nil {
 		n.splitBrain("reports a split brain with", *f.Peer)
 	}
 }
@@ -128,7 +129,8 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 	p := n.w.params
 	if who == n.id {
 		n.tracef("leads")
-		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure(), MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "", ClusterVersion: n.maxVersion, ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
+		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure(),
+			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "", ClusterVersion: n.maxVersion, ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: 3 * time.Second,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
 		n.join, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
@@ -139,7 +141,8 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 		n.tracef("follows %d", who)
 		n.join = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
 		n.follower = zab.NewFollower(zab.FollowerOptions{Self: n.id, Leader: who, Voter: n.servers().IsVoter(n.id),
-			JoinID: n.join, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout}, n.position(), n.w.o.PlantedBug.alterAttachedSessions(inOrder(n.responder.Sessions().AttachedSessions)))
+			JoinID: n.join, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout},
+			n.position(), n.w.o.PlantedBug.alterAttachedSessions(inOrder(n.responder.Sessions().AttachedSessions)))
 	}
 	n.clients = sessions.NewClients(n.join, n.local != nil)
 	n.step(zab.Start{Now: n.now()})
@@ -157,7 +160,8 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 func (n *node) serve(e wire.Epoch) {
 	n.w.maybeCrash(n)
 	n.w.checkServe(n, e)
-	if n.servingPosition = (peermsg.LogPosition{CurrentEpoch: e, LastZxid: n.tree.AppliedZxid()}); n.leader != nil {
+	n.servingPosition = peermsg.LogPosition{CurrentEpoch: e, LastZxid: n.tree.AppliedZxid()}
+	if n.leader != nil {
 		n.servingPosition.LastZxid = n.leader.LastProposed()
 		n.lead(e)
 	}
@@ -176,7 +180,8 @@ func (n *node) endRole(o zab.RoleEnded) {
 	}
 	n.tail = rest.UnappliedBatches
 	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion()) && n.w.o.PlantedBug == 0 {
-		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid, rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
+		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid,
+			rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
 	}
 	n.created = append(n.created, n.clients.End()...)
 	n.roleID++

@@ -65,7 +65,8 @@ func (p OperatorPlan) includes(kinds ...OperatorErrorKind) bool {
 func (w *world) drawPlan() OperatorPlan {
 	p := OperatorPlan{Deployment: InitialDeployment(w.rnd.IntN(int(FromStandalone))), Servers: pick(w, []int{3, 3, 5, 7})}
 	for range 1 + w.rnd.IntN(8) {
-		p.OperatorErrors = append(p.OperatorErrors, OperatorError{Kind: OperatorErrorKind(w.rnd.IntN(int(NumOperatorErrorKinds))), Server: w.rnd.IntN(p.Servers), PartitionedAfterwards: w.oneIn(3)})
+		p.OperatorErrors = append(p.OperatorErrors, OperatorError{Kind: OperatorErrorKind(w.rnd.IntN(int(NumOperatorErrorKinds))),
+			Server: w.rnd.IntN(p.Servers), PartitionedAfterwards: w.oneIn(3)})
 	}
 	return p
 }
@@ -73,7 +74,8 @@ func (w *world) drawPlan() OperatorPlan {
 // configureOperating sets the parameters of the scenario OperatorMistakes. It disables random faults and ordinary
 // clients; the only writes come from world.write.
 func (w *world) configureOperating(voters, observers *int) {
-	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool), ackedWrites: ackedWrites{acked: make(map[string]time.Duration)}}
+	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool),
+		ackedWrites: ackedWrites{acked: make(map[string]time.Duration)}}
 	if w.o.OperatorPlan != nil {
 		w.plan = *w.o.OperatorPlan
 	} else {
@@ -213,7 +215,8 @@ func (n *node) state() string {
 		return fmt.Sprintf("%s is %v of %q, led by %d", n.address(), n, n.disk.ensemble, n.leaderID)
 	}
 	d := n.diagnose()
-	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.UnavailableCause, d.Unreachable, d.EmptyVoters)
+	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.UnavailableCause,
+		d.Unreachable, d.EmptyVoters)
 }
 
 // aloneIn returns a static configuration with only one server.

@@ -150,7 +150,8 @@ func (w *world) interruptRestore(kind OperatorErrorKind) {
 		w.damaged[n] = true
 	}
 	for _, n := range w.nodes { // after a bootstrap from a restore, the first voter may still be the only one
-		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) && len(n.servers().Voters) < membership.TargetVoterCount(len(n.servers().AllServers())) {
+		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) &&
+			len(n.servers().Voters) < membership.TargetVoterCount(len(n.servers().AllServers())) {
 			w.damaged[n] = true
 		}
 	}
@@ -200,7 +201,8 @@ func (w *world) runStandalone(n *node) {
 // misconfigure restarts a server with a wrong configuration that lets it form an ensemble on its own.
 func (w *world) misconfigure(n *node, kind OperatorErrorKind) {
 	w.stop(n)
-	if n.size = 1; kind == SetSelfAsOnlySeed {
+	n.size = 1
+	if kind == SetSelfAsOnlySeed {
 		n.seeds = []string{n.address()}
 		if !n.managed {
 			n.file, w.damaged[n], w.separated = aloneIn(wire.ServerID(n.slot)), true, true
@@ -230,7 +232,8 @@ func (w *world) removeServer(n *node, leave bool) {
 			w.dnsRecords = slices.DeleteFunc(slices.Clone(w.dnsRecords), func(address string) bool { return address == n.address() })
 		}
 	}
-	if w.damaged[n] = true; !leave || !n.managed || !n.serving || n.standalone {
+	w.damaged[n] = true
+	if !leave || !n.managed || !n.serving || n.standalone {
 		remove()
 		return
 	}

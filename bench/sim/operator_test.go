@@ -117,8 +117,10 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 		"a leftover of the former ensemble has a known id": {257, &OperatorPlan{SelfManaged, 7, []OperatorError{
 			{RestoreOnEmptyDisks, 2, false}, {RestoreOldestVolumeSnapshot, 0, true}, {SetSelfAsOnlySeed, 6, false},
 		}}},
-		"the first server returns at a new address": {10381, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
-		"a snapshot of a member that was replaced":  {9253, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
+		"the first server returns at a new address": {10381,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
+		"a snapshot of a member that was replaced": {9253,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
 		"a clone has called and was stopped": {256, &OperatorPlan{SelfManaged, 3, []OperatorError{
 			{WipeDisk, 0, true}, {ScaleUp, 1, false}, {SetEnsembleSizeToOne, 2, false},
 			{CloneServer, 0, true}, {RestoreOnEmptyDisks, 0, false},
@@ -145,25 +147,35 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			{RestoreAllServers, 2, false}, {RunStandalone, 0, false}, {RestoreOldestVolumeSnapshot, 2, false},
 			{WipeDisk, 2, true},
 		}}},
-		"two servers swap addresses during a restore":  {13447, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAllServers, 0, true}, {SwapAddresses, 2, false}}}},
-		"the only voter of a restore is rolled back":   {13605, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
-		"the only voter of a restore is replaced":      {13618, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
+		"two servers swap addresses during a restore": {13447,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAllServers, 0, true}, {SwapAddresses, 2, false}}}},
+		"the only voter of a restore is rolled back": {13605,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
+		"the only voter of a restore is replaced": {13618,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
 		"live data meet their backup at the same zxid": {8569, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
-		"the same, after running standalone":           {8653, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
-		"a standalone server copies a backup":          {3828, &OperatorPlan{Static, 3, []OperatorError{{RestoreOneServer, 0, false}, {RunStandalone, 2, true}}}},
-		"a late restored server meets a trimmed log":   {4582, &OperatorPlan{Static, 3, []OperatorError{{RestoreOnEmptyDisks, 2, true}, {SetSelfAsOnlySeed, 0, true}}}},
-		"a former sole voter is restored alone":        {9849, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, false}, {RestoreOneServer, 0, false}}}},
-		"a server is restored while it leaves":         {6998, &OperatorPlan{SelfManaged, 3, []OperatorError{{ScaleDown, 2, false}, {RestoreAllServers, 0, true}}}},
+		"the same, after running standalone": {8653,
+			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
+		"a standalone server copies a backup": {3828, &OperatorPlan{Static, 3, []OperatorError{{RestoreOneServer, 0, false}, {RunStandalone, 2, true}}}},
+		"a late restored server meets a trimmed log": {4582,
+			&OperatorPlan{Static, 3, []OperatorError{{RestoreOnEmptyDisks, 2, true}, {SetSelfAsOnlySeed, 0, true}}}},
+		"a former sole voter is restored alone": {9849,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, false}, {RestoreOneServer, 0, false}}}},
+		"a server is restored while it leaves": {6998, &OperatorPlan{SelfManaged, 3, []OperatorError{{ScaleDown, 2, false}, {RestoreAllServers, 0, true}}}},
 		"the lost sole voter had another address": {120, &OperatorPlan{GrownFromOneServer, 7, []OperatorError{
 			{MoveAllServers, 2, false}, {RestoreOnEmptyDisks, 6, false}, {SetEnsembleSizeToOne, 2, false},
 			{SetEnsembleSizeToOne, 6, true}, {RestoreAnyVolumeSnapshot, 2, true}, {RestoreOldestVolumeSnapshot, 1, false},
 			{MoveAllServers, 5, false}, {StaleDNS, 2, false},
 		}}},
-		"a server moves during a restore":             {8751, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
-		"a majority loses its disks and moves":        {1, &OperatorPlan{SelfManaged, 3, []OperatorError{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
-		"all servers return at new addresses":         {10389, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
-		"a rolled-back leader assigns an id again":    {9872, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
-		"a third server relates two ensembles of one": {11083, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
+		"a server moves during a restore": {8751, &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
+		"a majority loses its disks and moves": {1,
+			&OperatorPlan{SelfManaged, 3, []OperatorError{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
+		"all servers return at new addresses": {10389,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
+		"a rolled-back leader assigns an id again": {9872,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
+		"a third server relates two ensembles of one": {11083,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
 		t.Run(name, func(t *testing.T) { operate(t, new(Result), c.seed, c.plan) })
 	}
@@ -185,6 +197,7 @@ func TestOperator_StandaloneTreesAreNotMerged(t *testing.T) {
 		operate(t, &sum, seed, &OperatorPlan{Deployment: FromStandalone, Servers: 3 + seed%2*2})
 	}
 	if sum.OperatorRepairs == 0 || sum.SnapshotTransfers == 0 {
-		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced", sum.OperatorRepairs, sum.SnapshotTransfers)
+		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced",
+			sum.OperatorRepairs, sum.SnapshotTransfers)
 	}
 }

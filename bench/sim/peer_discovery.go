@@ -56,7 +56,8 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 // memberInfo returns a member's answer to discovery probes.
 func (n *node) memberInfo() peermsg.NodeInfo {
 	config, _ := n.config()
-	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: !n.duplicate, ID: n.id, Membership: config.text, InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
+	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: !n.duplicate, ID: n.id, Membership: config.text,
+		InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
 		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, DataImported: n.onlyRestored()}
 	for _, id := range slices.Sorted(maps.Keys(n.located)) {
 		c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, n.located[id].address)
@@ -68,7 +69,8 @@ func (n *node) memberInfo() peermsg.NodeInfo {
 func (n *node) locate() {
 	n.after(locateInterval, n.locate)
 	peers, listed := n.peers()
-	if n.moves = nil; listed != "" && listed != n.address() {
+	n.moves = nil
+	if listed != "" && listed != n.address() {
 		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, ServerLine: n.serverLine()}}
 	} else if !n.woken && !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress }) {
 		return

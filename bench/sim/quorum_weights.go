@@ -57,7 +57,8 @@ func (w *world) quorumsIntersect(a, b *node) bool {
 	if a.hasNoPeerLinks() || b.hasNoPeerLinks() {
 		return false
 	}
-	return w.o.Scenario != ChangedQuorumWeights || w.o.PlantedBug == LinkDespiteDisjointQuorums || handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil
+	return w.o.Scenario != ChangedQuorumWeights || w.o.PlantedBug == LinkDespiteDisjointQuorums ||
+		handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil
 }
 
 // quorumHello returns the part of the server's Hello that describes its quorum rule.
@@ -75,19 +76,22 @@ func (n *node) readRules() {
 		n.quorumRule = aloneIn(n.id)
 		return
 	}
-	if list, _ := n.treeMembership(); n.w.operatorState != nil && (list != "" || n.bootstrapper != nil) { // the membership is dynamic, so the former rules of the configuration file do not apply
+	// the membership is dynamic, so the former rules of the configuration file do not apply
+	if list, _ := n.treeMembership(); n.w.operatorState != nil && (list != "" || n.bootstrapper != nil) {
 		n.quorumRule = n.file
 		return
 	}
 	var err error
-	if n.quorumRule, n.disk.rules, err = n.file.WithPersistedRules(n.w.o.PlantedBug.alterFormerRules(n.disk.rules)); err != nil {
+	n.quorumRule, n.disk.rules, err = n.file.WithPersistedRules(n.w.o.PlantedBug.alterFormerRules(n.disk.rules))
+	if err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
 }
 
 // dropFormerRules drops the former quorum rules, once the server serves.
 func (n *node) dropFormerRules() {
-	if n.quorumRule = n.quorumRule.WithoutFormerConfigs(); n.w.o.Scenario != ChangedQuorumWeights && n.w.o.Scenario != MemberWithStandaloneConfig && (n.w.operatorState == nil || n.standalone) {
+	n.quorumRule = n.quorumRule.WithoutFormerConfigs()
+	if n.w.o.Scenario != ChangedQuorumWeights && n.w.o.Scenario != MemberWithStandaloneConfig && (n.w.operatorState == nil || n.standalone) {
 		return
 	}
 	d, rule := n.disk, n.quorumRule.QuorumRuleText()

@@ -97,7 +97,8 @@ func (c *conn) askReader(f connection.Effect) {
 
 // checkRead checks that a read-only server rejects everything but reads.
 func (c *client) checkRead(o *op, a *answer) {
-	if changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing; changes != (a.err == wire.NotReadOnly) {
+	changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing
+	if changes != (a.err == wire.NotReadOnly) {
 		c.w.fail(RequestSemantics, "client %d gets %v in reply to %v from a read-only server", c.id, a.err, o.kind)
 	}
 }

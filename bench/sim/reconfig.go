@@ -105,7 +105,8 @@ func (n *node) validateReconfig(request schema.Record) {
 			n.step(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.step(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list(n.servers()), NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
+		n.step(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list(n.servers()),
+			NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
 	})
 }
 
@@ -115,7 +116,8 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 	if answer, err := schema.DecodeReconfigResult(r.Body); err != nil || answer.Err != wire.OK {
 		return
 	}
-	if w.result.Reconfigs++; w.o.Scenario == SelfManagedScaling {
+	w.result.Reconfigs++
+	if w.o.Scenario == SelfManagedScaling {
 		return
 	}
 	now := n.servers().AllServers()
@@ -125,7 +127,8 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 		}
 		w.after(w.randUpTo(10*time.Millisecond), func() {
 			// Keep the removed server running if a recent or pending reconfiguration may add it again.
-			if gone.alive && w.now-w.asked > time.Second && !slices.ContainsFunc(w.pendingConfigs(), func(c quorum.Config) bool { return slices.Contains(c.AllServers(), gone.id) }) {
+			if gone.alive && w.now-w.asked > time.Second &&
+				!slices.ContainsFunc(w.pendingConfigs(), func(c quorum.Config) bool { return slices.Contains(c.AllServers(), gone.id) }) {
 				w.tracef("SWITCHED OFF %d", gone.id)
 				gone.crash(w.oneIn(2))
 				if w.oneIn(2) {

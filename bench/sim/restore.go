@@ -62,7 +62,8 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
 		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.PlantedBug != RestoreDropsID {
-			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, EnsembleExists: p.EnsembleExists}
+			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster,
+				EnsembleExists: p.EnsembleExists}
 		} else if w.o.PlantedBug == RestoreDropsID && n.managed {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}

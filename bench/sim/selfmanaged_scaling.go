@@ -77,7 +77,8 @@ func (w *world) scaleDown() {
 			continue
 		}
 		w.summarize("server %d is asked to leave", n.id)
-		grace, away := w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second})), w.randUpTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
+		grace := w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second}))
+		away := w.randUpTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
 		w.healed = max(w.healed, w.now+grace+away)
 		inc := n.inc
 		end := func() {
@@ -112,7 +113,8 @@ func (w *world) loseDisk() {
 		return
 	}
 	w.result.LostDisks++
-	if w.lost++; w.lost >= len(w.voters) { // that many wiped servers could legitimately bootstrap a second ensemble
+	w.lost++
+	if w.lost >= len(w.voters) { // that many wiped servers could legitimately bootstrap a second ensemble
 		n.size = 0
 	}
 	w.healed = max(w.healed, w.now+time.Second)

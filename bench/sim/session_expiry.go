@@ -26,7 +26,8 @@ func (w *world) checkOverdue(n *node) {
 		n.silent[id]++
 		whole := l.granted[n.slot] + sessions.TimeoutSlack(l.granted[n.slot])
 		if time.Duration(n.silent[id])*tickEvery > 2*whole+time.Second {
-			w.fail(SessionSemantics, "%v has not expired a session with timeout %v after %d ticks without a heartbeat: session %v", n, l.granted[n.slot], n.silent[id], id)
+			w.fail(SessionSemantics, "%v has not expired a session with timeout %v after %d ticks without a heartbeat: session %v", n, l.granted[n.slot],
+				n.silent[id], id)
 			return
 		}
 	}

@@ -22,7 +22,8 @@ func (n *node) lead(e wire.Epoch) {
 		return
 	}
 	here := n.responder.Sessions()
-	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions, AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
+	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions,
+		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
 	n.ticked, n.silent = n.now(), nil
 	n.w.history.restarted(n)
 	n.w.history.reported(n, p.AttachedSessions)

@@ -82,7 +82,8 @@ func runSeeds(t *testing.T, first, seeds int) {
 	}
 	all.Wait()
 	t.Logf("%d seeds in %v: %+v", seeds, time.Since(begun).Round(time.Millisecond), sum)
-	if seeds >= 100 && (sum.SnapshotTransfers == 0 || sum.EpochRollovers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 || sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0) {
+	if seeds >= 100 && (sum.SnapshotTransfers == 0 || sum.EpochRollovers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 ||
+		sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0) {
 		t.Errorf("some kinds of events never occurred in these seeds: %+v", sum)
 	}
 }

@@ -50,7 +50,8 @@ func (w *world) planSlowLeader() {
 		term := leader.roleID
 		w.at(slowLeaderUntil, func() {
 			if stayed := leader.leader != nil; all && leader.roleID != term || !all && stayed {
-				w.fail(Liveness, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow", leader, all, stayed)
+				w.fail(Liveness, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow",
+					leader, all, stayed)
 			}
 			for _, n := range w.nodes {
 				n.disk.latency, n.disk.slow = 0, 0

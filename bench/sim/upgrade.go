@@ -23,7 +23,8 @@ func (w *world) planUpgrades() {
 	}
 	for i, n := range w.nodes {
 		n.installedVersion = schema.ClusterVersionFirst
-		if w.neverUpgraded = append(w.neverUpgraded, i == stays); i == stays {
+		w.neverUpgraded = append(w.neverUpgraded, i == stays)
+		if i == stays {
 			continue
 		}
 		at := w.randBetween(w.params.faultsFrom, w.params.faultsUntil)

@@ -50,7 +50,8 @@ func (w *world) wipeMajority() {
 		}
 		w.wipe(n)
 		w.after(w.randBetween(4*time.Second, 6*time.Second), func() {
-			if n.trusted = true; n.alive {
+			n.trusted = true
+			if n.alive {
 				n.crash(false)
 			}
 			n.boot()

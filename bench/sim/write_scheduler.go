@@ -73,7 +73,8 @@ func (n *node) proceedQueued(s *scheduledWrites) {
 	}
 	s.polling = true
 	n.after(maxActorDelay+n.actorDelay(), func() {
-		if s.polling = false; n.roleID == s.term {
+		s.polling = false
+		if n.roleID == s.term {
 			s.OnApplied(n.tree.AppliedZxid(), n.now())
 			n.proceedQueued(s)
 		}

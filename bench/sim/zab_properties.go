@@ -92,7 +92,8 @@ func (w *world) checkOrder(n *node, l link, from origin) {
 		want = before.nth + 1
 	}
 	if from.nth != want {
-		w.fail(LocalPrimaryOrder, "%v delivers %v after %v: it is broadcast %d of %s, want broadcast %d", n, l.zxid, last.zxid, from.nth, c.primaries[from.primary].name, want)
+		w.fail(LocalPrimaryOrder, "%v delivers %v after %v: it is broadcast %d of %s, want broadcast %d", n, l.zxid, last.zxid, from.nth,
+			c.primaries[from.primary].name, want)
 	}
 }
 

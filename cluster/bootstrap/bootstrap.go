@@ -128,7 +128,8 @@ func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 		})
 	}
 	servers := f.others(r)
-	if step := f.joinExisting(servers, !slices.ContainsFunc(r.Answers, func(a ProbeResult) bool { return a.NodeInfo == nil && !a.LearnedFromProbe })); step != nil {
+	allSeedsAnswered := !slices.ContainsFunc(r.Answers, func(a ProbeResult) bool { return a.NodeInfo == nil && !a.LearnedFromProbe })
+	if step := f.joinExisting(servers, allSeedsAnswered); step != nil {
 		return step
 	}
 	switch missing := unanswered(r); {
@@ -150,7 +151,8 @@ func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 // others returns the answers of the other servers. A server that answers at several addresses appears once.
 func (f *Bootstrapper) others(r DiscoveryRound) (all []ProbeResult) {
 	for _, a := range r.Answers {
-		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID && !slices.ContainsFunc(all, func(o ProbeResult) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
+		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID &&
+			!slices.ContainsFunc(all, func(o ProbeResult) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
 			all = append(all, a)
 		}
 	}
@@ -200,7 +202,8 @@ func (f *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		}
 		// A server that has left keeps its id, but must ask to rejoin, because the answering member's configuration may
 		// be out of date.
-		if number, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(f.info.DiskID); ok && f.info.ID == 0 && membership.HasMemberAt(s.NodeInfo.Membership, number, f.info.ServerLine) {
+		if number, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(f.info.DiskID); ok && f.info.ID == 0 &&
+			membership.HasMemberAt(s.NodeInfo.Membership, number, f.info.ServerLine) {
 			return BecomeMember{number, s.NodeInfo.Membership, InitialCluster(s.NodeInfo.InitialCluster)}
 		}
 		number, listed := membership.ServerIDAtAddress(s.NodeInfo.Membership, f.info.ServerLine)
@@ -253,7 +256,8 @@ func sharesClusterWithSeed(servers []ProbeResult, s ProbeResult) bool {
 // voters' ids in the order of their own addresses. No two take the same id, provided that every discovery address has
 // answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, bool) {
-	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" || slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.ServerLine == "" }) {
+	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" ||
+		slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
 	}
 	config := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership

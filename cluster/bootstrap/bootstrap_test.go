@@ -50,7 +50,8 @@ func (w *world) start(s *server) {
 		w.marks++
 		s.disk.mark = fmt.Sprint("disk", w.marks)
 	}
-	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, EnsembleSize: s.size}, PromisedInitialCluster: s.disk.promised, EnsembleExists: s.disk.met})
+	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, EnsembleSize: s.size},
+		PromisedInitialCluster: s.disk.promised, EnsembleExists: s.disk.met})
 }
 
 // wipe empties a server's disk.
@@ -232,7 +233,8 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	left := MemberState{DiskID: "b", ServerID: 2, InitialCluster: string(f), HasLeft: true}
 	stale := &peermsg.NodeInfo{ProcessID: 3, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}
-	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3}, false).Step(DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-3:2888", NodeInfo: stale}}})
+	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3}, false).
+		Step(DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-3:2888", NodeInfo: stale}}})
 	if wait, ok := step.(Wait); !ok || wait.Cause != Leaderless {
 		t.Errorf("step = %+v, want to wait because there is no leader", step)
 	}
@@ -243,7 +245,8 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	round := func(leader string) DiscoveryRound {
-		return DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-1:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 1, IsMember: true, Membership: f.Membership(), Leader: leader}}}}
+		return DiscoveryRound{ServerLine: lineOf(2), Answers: []ProbeResult{{Address: "zk-1:2888",
+			NodeInfo: &peermsg.NodeInfo{ProcessID: 1, IsMember: true, Membership: f.Membership(), Leader: leader}}}}
 	}
 	for _, leader := range []string{"", "zk-1:2888"} {
 		for _, trustEmpty := range []bool{false, true} {
@@ -253,7 +256,8 @@ func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 			}
 		}
 	}
-	restored := (&MemberState{DiskID: "d", EnsembleExists: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true, DataImported: true}, false)
+	restored := (&MemberState{DiskID: "d", EnsembleExists: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true,
+		DataImported: true}, false)
 	if step := restored.Step(round("zk-1:2888")); step != (RequestJoin{"zk-1:2888"}) {
 		t.Errorf("step with imported data = %+v, want RequestJoin", step)
 	}
@@ -291,7 +295,8 @@ func TestBootstrapper_EmptyServerDoesNotTakeIDOfMovedMember(t *testing.T) {
 // TestBootstrapper_DoesNotBootstrapIfAPeerHasLeftAnExistingEnsemble: a peer that has left proves that an ensemble
 // exists, so an empty server does not report an imminent bootstrap.
 func TestBootstrapper_DoesNotBootstrapIfAPeerHasLeftAnExistingEnsemble(t *testing.T) {
-	left := (&MemberState{DiskID: "b", ServerID: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 2, ServerLine: lineOf(2)}, false).NodeInfo()
+	left := (&MemberState{DiskID: "b", ServerID: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 2,
+		ServerLine: lineOf(2)}, false).NodeInfo()
 	empty := (&MemberState{DiskID: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, false)
 	step := empty.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []ProbeResult{{Address: "zk-2:2888", NodeInfo: &left}}})
 	if wait, _ := step.(Wait); wait.Cause != MembersUnreachable {
@@ -321,7 +326,8 @@ func TestBootstrapper_WithTrustEmptyNewServersTakeTheIDsOfLostVoters(t *testing.
 		return ProbeResult{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, ServerLine: host + ":2888:3888;2181"}}
 	}
 	a, b := empty(1, "a"), empty(2, "b")
-	survivor := ProbeResult{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, IsMember: true, ID: 2, Membership: config, ServerLine: "c:2888:3888;2181"}}
+	survivor := ProbeResult{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, IsMember: true, ID: 2, Membership: config,
+		ServerLine: "c:2888:3888;2181"}}
 	for name, c := range map[string]struct {
 		self, other ProbeResult
 		trusted     bool

@@ -20,7 +20,8 @@ type MemberState struct {
 // Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.
 func (p *MemberState) Bootstrapper(info peermsg.NodeInfo, trustEmpty bool) *Bootstrapper {
 	info.DiskID, info.ID = p.DiskID, p.ServerID
-	return New(Options{NodeInfo: info, PromisedInitialCluster: InitialCluster(p.InitialCluster), EnsembleExists: p.EnsembleExists || p.HasLeft, TrustEmptyServers: trustEmpty})
+	return New(Options{NodeInfo: info, PromisedInitialCluster: InitialCluster(p.InitialCluster),
+		EnsembleExists: p.EnsembleExists || p.HasLeft, TrustEmptyServers: trustEmpty})
 }
 
 // RecordStep applies a Bootstrapper's decision to the state.

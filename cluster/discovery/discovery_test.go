@@ -40,16 +40,18 @@ func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 		probes []ProbeResult
 		want   string
 	}{
-		"unchanged":           {down, []ProbeResult{answer("b:1", member(2, "b:1")), {Address: "c:1"}}, "2 at b:1;"},
-		"swapped":             {down, []ProbeResult{answer("b:1", member(3, "b:1")), answer("c:1", member(2, "c:1"))}, "2 moves to c:1;3 moves to b:1;"},
-		"seed is an alias":    {down, []ProbeResult{answer("10.0.0.2:1", member(2, "b:1")), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
-		"name lags behind":    {down, []ProbeResult{answer("10.0.0.2:1", member(2, "new:1")), {Address: "new:1"}}, "2 at 10.0.0.2:1;"},
-		"earlier release":     {down, []ProbeResult{answer("10.0.0.2:1", member(2, "")), answer("b:1", member(2, ""))}, "2 at b:1;"},
-		"other ensemble":      {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "b" }))}, ""},
-		"no cluster id yet":   {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" }))}, "2 moves to x:1;"},
-		"no id, other list":   {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID, c.Membership = "", "server.1=y:1:2\n" }))}, ""},
-		"no id, and a twin":   {down, []ProbeResult{answer("x:1", leftover), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
-		"clone of linked one": {[]Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1", ProcessID: 2}}, []ProbeResult{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"unchanged":         {down, []ProbeResult{answer("b:1", member(2, "b:1")), {Address: "c:1"}}, "2 at b:1;"},
+		"swapped":           {down, []ProbeResult{answer("b:1", member(3, "b:1")), answer("c:1", member(2, "c:1"))}, "2 moves to c:1;3 moves to b:1;"},
+		"seed is an alias":  {down, []ProbeResult{answer("10.0.0.2:1", member(2, "b:1")), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"name lags behind":  {down, []ProbeResult{answer("10.0.0.2:1", member(2, "new:1")), {Address: "new:1"}}, "2 at 10.0.0.2:1;"},
+		"earlier release":   {down, []ProbeResult{answer("10.0.0.2:1", member(2, "")), answer("b:1", member(2, ""))}, "2 at b:1;"},
+		"other ensemble":    {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "b" }))}, ""},
+		"no cluster id yet": {down, []ProbeResult{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" }))}, "2 moves to x:1;"},
+		"no id, other list": {down, []ProbeResult{answer("x:1",
+			changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID, c.Membership = "", "server.1=y:1:2\n" }))}, ""},
+		"no id, and a twin": {down, []ProbeResult{answer("x:1", leftover), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"clone of linked one": {[]Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1", ProcessID: 2}},
+			[]ProbeResult{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
 	} {
 		got := ""
 		for _, l := range Locate(*member(1, "a:1"), c.peers, c.probes) {
@@ -130,9 +132,10 @@ func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 		probes []ProbeResult
 		silent []string
 	}{
-		"no IPv6 route":       {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "[2001:db8::1]:1"}}, nil},
-		"no IPv4 route":       {[]ProbeResult{{Address: "10.0.0.1:1"}, answer("[2001:db8::1]:1", up)}, nil},
-		"server is down":      {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, {Address: "[2001:db8::1]:1"}, {Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
+		"no IPv6 route": {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "[2001:db8::1]:1"}}, nil},
+		"no IPv4 route": {[]ProbeResult{{Address: "10.0.0.1:1"}, answer("[2001:db8::1]:1", up)}, nil},
+		"server is down": {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, {Address: "[2001:db8::1]:1"},
+			{Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
 		"only own IPv6 works": {[]ProbeResult{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up), {Address: "[2001:db8::2]:1"}}, nil},
 		"nobody answers":      {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
 	} {
@@ -154,8 +157,10 @@ func TestLocate_FindsRestoredMemberDespiteItsProvisionalClusterID(t *testing.T) 
 	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
 	own := peermsg.NodeInfo{ProcessID: 1, IsMember: true, ID: 1, ClusterID: "zookeeper-final", Membership: config}
 	for _, imported := range []bool{true, false} {
-		moved := peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, ClusterID: "zookeeper-first", Membership: config, ServerLine: "c:1:2;3", DataImported: imported}
-		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}}, []ProbeResult{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
+		moved := peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, ClusterID: "zookeeper-first", Membership: config, ServerLine: "c:1:2;3",
+			DataImported: imported}
+		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}},
+			[]ProbeResult{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
 			t.Errorf("Locate = %+v for a server with only restored data = %t, want it found only then", got, imported)
 		}
 	}

@@ -111,7 +111,8 @@ type Elector struct {
 
 // New returns a server's elector. It does not vote before StartElection.
 func New(self wire.ServerID, c quorum.Config) *Elector {
-	e := &Elector{self: self, peers: make(map[wire.ServerID]*peermsg.Notification), bootstrapState: bootstrapState{probed: make(map[wire.ServerID]PeerProbeResult)}}
+	e := &Elector{self: self, peers: make(map[wire.ServerID]*peermsg.Notification),
+		bootstrapState: bootstrapState{probed: make(map[wire.ServerID]PeerProbeResult)}}
 	e.mine = peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}
 	e.configure(c)
 	return e
@@ -173,7 +174,8 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 	if !e.reachesQuorum() {
 		e.waitTimerID, e.periodsElapsed, e.lastLoadingPeriod = 0, 0, 0
 	}
-	e.mine.Electable = (e.config.MayLead(e.self) || e.config.CommitMayBeUnknown) && !e.ineligible && !(e.unverified && e.reachesServedCandidate()) && e.reachesQuorum()
+	e.mine.Electable = (e.config.MayLead(e.self) || e.config.CommitMayBeUnknown) && !e.ineligible &&
+		!(e.unverified && e.reachesServedCandidate()) && e.reachesQuorum()
 	elected := wire.Nobody
 	if e.mine.State == peermsg.Looking {
 		elected, out = e.vote(out)

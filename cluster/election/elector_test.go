@@ -286,7 +286,8 @@ func TestElector_ObserverOnlyJoinsALeader(t *testing.T) {
 		}
 	}
 	e.Step(StartElection{Config: three}, nil)
-	if out := e.Step(Received{3, &peermsg.Notification{State: peermsg.Leading, Voter: true, Leader: 3}}, nil); elected(out) != 3 || e.State().State != peermsg.Observing {
+	if out := e.Step(Received{3, &peermsg.Notification{State: peermsg.Leading, Voter: true, Leader: 3}}, nil); elected(out) != 3 ||
+		e.State().State != peermsg.Observing {
 		t.Fatalf("effects = %v, want to observe leader 3", out)
 	}
 }

@@ -65,12 +65,14 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 		}
 		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, but %s belongs to an ensemble with different data. "+
 			"To discard the imported data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place on %[1]s, and restart it. "+
-			"To keep the imported data, stop all servers, move that subdirectory away on each server that lacks the imported data, and start all servers", imported, other)
+			"To keep the imported data, stop all servers, move that subdirectory away on each server that lacks the imported data, "+
+			"and start all servers", imported, other)
 	}
 	err := fmt.Errorf("server %d belongs to another ensemble: its cluster id is %s, and this server's is %s", peer.Server, theirs, own)
 	if strings.HasPrefix(own, node.ImportedClusterID) && strings.HasPrefix(theirs, node.ImportedClusterID) {
-		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. If one server was missed during a restore, stop it, restore the same backup on it, and start it again. "+
-			"To keep that server's data instead, stop all other servers, move the 'troupe' subdirectory of their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
+		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. Stop the side that should not run. "+
+			"If one server was missed during a restore, stop it, restore the same backup on it, and start it again. "+
+			"To keep that server's data instead, see Split brain in 'troupe help self-managed'", err)
 	}
 	return err
 }

@@ -32,7 +32,8 @@ func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
 
 func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 	hello := func(groups string, version uint64) peermsg.Hello {
-		return peermsg.Hello{QuorumGroups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}}}
+		return peermsg.Hello{QuorumGroups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true},
+			{ID: 3, Voter: true}}}
 	}
 	const heavy = "group.1=1:2:3\nweight.3=3\n"
 	for name, c := range map[string]struct {

@@ -30,7 +30,8 @@ func (m *Machine) EnterReadOnly(waited time.Duration) bool {
 // role no longer uses the local sessions.
 func (m *Machine) OnReadOnlyRoleStopped() []Effect {
 	ready := m.ready
-	if m.reader, m.ready = false, false; !ready {
+	m.reader, m.ready = false, false
+	if !ready {
 		return nil
 	}
 	return m.OnRoleServing()
@@ -39,7 +40,8 @@ func (m *Machine) OnReadOnlyRoleStopped() []Effect {
 // onRoleEnded handles the end of a leader or follower role. It reports whether read-only mode must end, because the
 // tree may be wrong.
 func (r *readOnlyState) onRoleEnded(o zab.RoleEnded) (stop bool) {
-	if r.readable = false; o.NeedSnapshot || o.Halt {
+	r.readable = false
+	if o.NeedSnapshot || o.Halt {
 		stop, r.reading = r.reading, false
 	}
 	return stop

@@ -16,8 +16,9 @@ var z = wire.MakeZxid
 
 // grownLineage describes server 2 of an ensemble that grew from server 1 alone, at zxid (1, 30).
 func grownLineage() peermsg.SplitBrainInfo {
-	return peermsg.SplitBrainInfo{Server: 2, Address: "b", ClusterID: "e", AppliedZxid: z(1, 50), LastZxid: z(1, 50), EpochHistory: peermsg.EpochHistory{}.AppendAfter(0, peermsg.LeaderTenure{First: 1, Number: 11}),
-		Znodes: 5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, ConnectedMembers: []string{"b", "c"}, Serving: true,
+	return peermsg.SplitBrainInfo{Server: 2, Address: "b", ClusterID: "e", AppliedZxid: z(1, 50), LastZxid: z(1, 50),
+		EpochHistory: peermsg.EpochHistory{}.AppendAfter(0, peermsg.LeaderTenure{First: 1, Number: 11}),
+		Znodes:       5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, ConnectedMembers: []string{"b", "c"}, Serving: true,
 		CommittedAddresses: map[wire.ServerID]string{1: "a", 2: "b", 3: "c"}}
 }
 
@@ -77,15 +78,16 @@ func TestCompareLineage_OnlyUnusedServersAndStaleSoleVotersYield(t *testing.T) {
 		"or is fenced":                     {with(s, serve, write), with(e, fence), SplitBrain, SplitBrain},
 		"a sole voter meets old copies of the members that have left": {
 			with(s, serve, write, func(l *peermsg.SplitBrainInfo) { l.ConfigVersion = z(2, 3) }), e, SplitBrain, SplitBrain},
-		"an unused server yields to the last copy":                 {with(s, foreign, empty), with(e, idle), MustYield, SplitBrain},
-		"a server is in use although no znode is left":             {with(s, serve, foreign, emptiedByClients), e, SplitBrain, SplitBrain},
-		"an unused ensemble lists another":                         {with(e, elsewhere, empty, listing("b")), e, MustYield, SplitBrain},
-		"an unused ensemble is listed by another":                  {with(e, empty), with(e, elsewhere, listing("b")), SplitBrain, SplitBrain},
-		"a larger ensemble lists a member's address":               {e, with(e, elsewhere, listing("b")), SplitBrain, SplitBrain},
-		"an ensemble lists a sole voter's address":                 {with(s, serve, write, foreign), e, SplitBrain, SplitBrain},
-		"whose seeds lead to it":                                   {with(s, serve, write, foreign, seeds("b")), e, MustYield, SplitBrain},
-		"but which was restored":                                   {with(s, serve, write, foreign, seeds("b"), restored), e, SplitBrain, SplitBrain},
-		"a clone of an idle sole voter":                            {with(s, serve, write), with(s, func(l *peermsg.SplitBrainInfo) { l.Serving = true }), SplitBrain, SplitBrain},
+		"an unused server yields to the last copy":     {with(s, foreign, empty), with(e, idle), MustYield, SplitBrain},
+		"a server is in use although no znode is left": {with(s, serve, foreign, emptiedByClients), e, SplitBrain, SplitBrain},
+		"an unused ensemble lists another":             {with(e, elsewhere, empty, listing("b")), e, MustYield, SplitBrain},
+		"an unused ensemble is listed by another":      {with(e, empty), with(e, elsewhere, listing("b")), SplitBrain, SplitBrain},
+		"a larger ensemble lists a member's address":   {e, with(e, elsewhere, listing("b")), SplitBrain, SplitBrain},
+		"an ensemble lists a sole voter's address":     {with(s, serve, write, foreign), e, SplitBrain, SplitBrain},
+		"whose seeds lead to it":                       {with(s, serve, write, foreign, seeds("b")), e, MustYield, SplitBrain},
+		"but which was restored":                       {with(s, serve, write, foreign, seeds("b"), restored), e, SplitBrain, SplitBrain},
+		"a clone of an idle sole voter": {with(s, serve, write),
+			with(s, func(l *peermsg.SplitBrainInfo) { l.Serving = true }), SplitBrain, SplitBrain},
 		"clones of an idle ensemble have recorded their addresses": {e, with(e, serve, write, clonedAndMoved), Compatible, Compatible},
 		"clones meet their original during its election": {
 			with(e, idle, func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.LastZxid = z(1, 60), z(1, 60) }),

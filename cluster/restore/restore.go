@@ -73,7 +73,8 @@ func differentBackups(a, b peermsg.Hello) error {
 		remedy = fmt.Sprintf("To keep the data of server %d, restore its backup on server %d, or undo the restore there. "+
 			"To use the backup of server %[2]d, stop all servers and restore it on each", a.Server, b.Server)
 	}
-	return fmt.Errorf("different backups were restored: %s; %s. No data has been overwritten. %s. See 'troupe help recovery'", DescribeData(a), DescribeData(b), remedy)
+	return fmt.Errorf("different backups were restored: %s; %s. No data has been overwritten. %s. See 'troupe help recovery'", DescribeData(a),
+		DescribeData(b), remedy)
 }
 
 // DescribeData describes a server's data for an operator. It recommends nothing, because the time of the last write
@@ -137,6 +138,8 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 		// No conflict: the member may have received the same backup from its leader.
 		return 0, ""
 	}
-	return 0, fmt.Sprintf("this server was %s; server %d %s%s. No data has been overwritten. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again. "+
-		"To use the backup instead, stop all servers and restore it on each. See 'troupe help recovery'", DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
+	return 0, fmt.Sprintf("this server was %s; server %d %s%s. No data has been overwritten. "+
+		"To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again. "+
+		"To use the backup instead, stop all servers and restore it on each. See 'troupe help recovery'",
+		DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
 }

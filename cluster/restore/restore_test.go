@@ -24,16 +24,20 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 		replaced   []string
 		want       string // the expected error; "" if the two servers may connect
 	}{
-		"same backup":            {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, node.ImportedClusterID, monday, false)},
-		"late with same backup":  {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"a"}},
-		"empty server":           {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "", none, false)},
-		"data from the leader":   {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "zookeeper-b", none, false)},
-		"split brain":            {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "a", none, true)},
-		"no restore":             {own: hello(1, "a", none, false), other: hello(2, "b", none, false)},
-		"different backups":      {own: hello(2, node.ImportedClusterID, tuesday, false), other: hello(1, node.ImportedClusterID, monday, false), want: "server 1 was restored from a backup of 2026-01-05T00:00:00.000Z; server 2 was restored from a backup of 2026-01-06"},
-		"other backup is served": {own: hello(1, "zookeeper-b", monday, true), other: hello(2, node.ImportedClusterID, tuesday, false), want: "To keep the data of server 1, restore its backup on server 2"},
-		"seen by live server":    {own: hello(1, "a", none, true), other: hello(2, node.ImportedClusterID, monday, false), want: "server 1 has live data and is serving with a quorum. No data has been overwritten. To keep the data of server 1, undo the restore on server 2"},
-		"restored a second time": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
+		"same backup":           {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, node.ImportedClusterID, monday, false)},
+		"late with same backup": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"a"}},
+		"empty server":          {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "", none, false)},
+		"data from the leader":  {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "zookeeper-b", none, false)},
+		"split brain":           {own: hello(1, "zookeeper-b", monday, true), other: hello(2, "a", none, true)},
+		"no restore":            {own: hello(1, "a", none, false), other: hello(2, "b", none, false)},
+		"different backups": {own: hello(2, node.ImportedClusterID, tuesday, false), other: hello(1, node.ImportedClusterID, monday, false),
+			want: "server 1 was restored from a backup of 2026-01-05T00:00:00.000Z; server 2 was restored from a backup of 2026-01-06"},
+		"other backup is served": {own: hello(1, "zookeeper-b", monday, true), other: hello(2, node.ImportedClusterID, tuesday, false),
+			want: "To keep the data of server 1, restore its backup on server 2"},
+		"seen by live server": {own: hello(1, "a", none, true), other: hello(2, node.ImportedClusterID, monday, false),
+			want: "server 1 has live data and is serving with a quorum. No data has been overwritten. To keep the data of server 1, undo the restore on server 2"},
+		"restored a second time": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true),
+			replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
 	} {
 		err := CheckCompatible(c.own, c.other, c.replaced)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

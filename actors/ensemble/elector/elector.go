@@ -92,7 +92,8 @@ func (e *Elector) Receive(c actor.Context) {
 		e.step(c, election.Received{From: m.From, Notification: m.Notification})
 	case *StartElection:
 		e.electionID = m.ElectionID
-		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport, HasServed: m.HasServed})
+		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
+			HasServed: m.HasServed})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:

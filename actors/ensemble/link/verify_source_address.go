@@ -30,7 +30,8 @@ func (in *inbound) confirmed(h *peermsg.Hello) bool {
 		return true
 	}
 	in.conn.claims.Store(in.peerConn)
-	if in.answers++; in.answers <= maxUnverifiedReplies {
+	in.answers++
+	if in.answers <= maxUnverifiedReplies {
 		in.peerConn.notifyLink(&claimed{h.Nonce})
 	}
 	return false

@@ -23,7 +23,8 @@ import (
 // ends before this server serves. After the session has ended, it must not become local again.
 func TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal(t *testing.T) {
 	s := actortest.New(t)
-	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
+	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},
+		Logger: zerolog.Nop()})
 	admitted := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 60_000, Password: []byte("a")}, true, local.Now()).(sessions.Attach)
 	local.Sessions().FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: admitted.Session, SessionGeneration: admitted.Generation}})
 
@@ -47,7 +48,8 @@ func TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal(t *testing.T) {
 	s.Send(<-clientPortProbed, &role.Shutdown{})
 	s.Send(<-clientPortProbed, &responder.SessionList{})
 	serving := next[*Serving](t, s)
-	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true})
+	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true,
+		NotFoundAfterSync: true})
 	for {
 		switch m := actortest.NextMessage[any](nodes).(type) {
 		case *responder.RefuseSession:

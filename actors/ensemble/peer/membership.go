@@ -116,7 +116,8 @@ func (p *Peer) dropUnknownPeer(c actor.Context, id wire.ServerID) {
 func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	// Drop the stale uncommitted records; the role returns the current ones when it ends.
 	p.position.Config, p.position.UnappliedBatches = m.Config, nil
-	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
+	p.o.Logger.Info().Str("code", "membership_changed").
+		Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Msg("the membership has changed")
 	if p.o.Ensemble != nil {
 		p.o.Ensemble.ApplyMembership(m.Text, m.Zxid)

@@ -37,7 +37,8 @@ func (p *Peer) awaitLog(c actor.Context) {
 }
 
 func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
-	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid, EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
+	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid,
+		EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
 		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers}))
 }
 

@@ -41,7 +41,8 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.why.Code, Text: o.String()}})
 	if waited >= logAfter {
 		logAfter = waited + laterLogged
-		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).Ints64("unreachable", role.ServerIDsForLog(o.Unreachable)).Ints64("empty", role.ServerIDsForLog(o.EmptyVoters))
+		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).
+			Ints64("unreachable", role.ServerIDsForLog(o.Unreachable)).Ints64("empty", role.ServerIDsForLog(o.EmptyVoters))
 		if o.QuorumSize > 0 {
 			e.Int("needed", o.QuorumSize)
 		}

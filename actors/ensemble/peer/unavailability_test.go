@@ -54,7 +54,8 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{}, RecoveredLog: zab.RetainedState{Config: c}})
-	if got := p.unavailability().String(); got != "too few voters can be reached; "+reason.PeerDown.Format(2, "a:1")+"; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 2 3; voters needed: 2)" {
+	down2, down3 := reason.PeerDown.Format(2, "a:1"), reason.PeerDown.Format(3, "a:1")
+	if got := p.unavailability().String(); got != "too few voters can be reached; "+down2+"; "+down3+" (unreachable: 2 3; voters needed: 2)" {
 		t.Errorf("reason = %q, want too few voters, with the cause for servers 2 and 3", got)
 	}
 	for id := range wire.ServerID(2) {
@@ -74,7 +75,8 @@ func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
 	}
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{}, RecoveredLog: zab.RetainedState{Config: c}})
 	p.node.Received(2, &peermsg.Notification{State: peermsg.Following, Leader: 3})
-	if got := p.unavailability().String(); got != "the ensemble has a leader, but this server is not connected to it; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
+	if got := p.unavailability().String(); got != "the ensemble has a leader, but this server is not connected to it; "+
+		reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
 		t.Errorf("reason = %q, want that leader 3 is unreachable", got)
 	}
 }
