@@ -25,7 +25,8 @@ requests. Requests from before the last checkpoint may have the result
 "unknown", because the log records requests and not their outcomes.
 
 --values shows the data and ACL before and after each change. If the path was
-deleted, the output ends with the command that restores it from a backup.
+deleted, the output ends with the command that restores it: from the server's own
+log if that has the whole subtree, and otherwise from a backup.
 
 A restore moves the previous data to a directory troupe.before-... in the dataDir.
 To see requests from before the restore, pass that directory with --data. If the
@@ -65,7 +66,8 @@ func newHistory() *cobra.Command {
 			}
 			if h.UndoHint != nil {
 				from := "BACKUP"
-				if isBackup(dirs[0]) {
+				zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
+				if isBackup(dirs[0]) || zxid >= h.ReplayableFrom && (dirs[0] == dirs[len(dirs)-1] || !cmd.Flags().Changed("data")) {
 					from = shellQuote(dirs[0])
 				}
 				h.UndoHint.Command = fmt.Sprintf("troupe restore %s --from %s%s --path %s --zxid %s", shellQuote(cmp.Or(c.path, "zoo.cfg")), from,

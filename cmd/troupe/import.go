@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -42,7 +43,7 @@ func newImport() *cobra.Command {
 			if err := flags.parse(); err != nil {
 				return err
 			}
-			flags.ExactSequenceCounters, flags.Progress = true, progress.New(errs)
+			flags.ExactSequenceCounters, flags.HistoryIncomplete, flags.Progress = true, true, progress.New(errs)
 			nodes, err := readExport(args[0], cmd.InOrStdin(), flags.Progress)
 			if err != nil {
 				return err
@@ -68,6 +69,7 @@ func newImport() *cobra.Command {
 			}
 			if dryRun {
 				fmt.Fprintf(out, "Dry run: nothing was changed. This plan is as of zxid %v.\n", plan.Zxid)
+				fmt.Fprintf(out, "To keep what clients write from now on, import with %s.\n", flags.guardFlags(plan))
 				return nil
 			}
 			return applyPlan(ctx, plan, out)
@@ -82,21 +84,27 @@ func newImport() *cobra.Command {
 		return zooCfg(cmd, args[1:])
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "validate the file and print the plan, and change nothing")
+	cmd.Flags().BoolVar(&flags.IgnoreSequenceCounters, "ignore-sequence-counters", false, "import sequential znodes even if the server cannot set their parents' counters")
 	flags.bind(cmd)
 	servers.bind(cmd)
 	return cmd
 }
 
 func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []subtree.Node, err error) {
-	var content []byte
+	in := stdin
 	if file == "-" {
 		file = "standard input"
-		content, err = io.ReadAll(stdin)
 	} else {
-		content, err = os.ReadFile(file)
+		f, err := os.Open(file)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		in = f
 	}
+	content, err := readLimited(in)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("cannot import %s: %w", file, err)
 	}
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
@@ -104,6 +112,28 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 		return nil, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil
+}
+
+// readLimited reads an export file. It refuses an oversized file, or a binary stream such as /dev/zero, before reading it.
+func readLimited(in io.Reader) ([]byte, error) {
+	tooLarge := errors.New("the file exceeds 1 GiB: export and import smaller subtrees")
+	if f, ok := in.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Size() > subtree.MaxFileBytes {
+			return nil, tooLarge
+		}
+	}
+	head, err := io.ReadAll(io.LimitReader(in, 1<<20))
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Contains(head, []byte{0, 0, 0, 0}) {
+		return nil, errors.New("the file is not text: it has NUL bytes")
+	}
+	content, err := io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(head), in), subtree.MaxFileBytes+1))
+	if len(content) > subtree.MaxFileBytes {
+		return nil, tooLarge
+	}
+	return content, err
 }
 
 // moveNodes rewrites the paths of the nodes, replacing their deepest common ancestor with the given path.

@@ -18,7 +18,7 @@ const restoreLong = `With --path: restore one subtree into a running ensemble. T
 plan, and --apply carries it out. It creates missing znodes with their ACLs,
 keeps existing ones unless you give --overwrite, never deletes, and can be run
 again after an interruption. For a deleted znode, 'troupe log' prints the restore
-command to run.
+command to run. Without --from, the source is the server's own transaction log.
 
 Without --path: rebuild a server's data directory from a backup. Stop the server
 first; only --dry-run works while the server is running. When the server starts
@@ -67,7 +67,7 @@ func newRestore() *cobra.Command {
 		Example: restoreExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path")
-			if from == "" {
+			if from == "" && !ofSubtree {
 				return &usageError{errors.New("--from is missing: give the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")}
 			}
 			at, err := parseMoment(zxid, when)
@@ -82,6 +82,9 @@ func newRestore() *cobra.Command {
 			}
 			if err != nil {
 				return err
+			}
+			if ofSubtree && isServerLog(from) {
+				return partial.runFromLog(cmd, c.path, from, at)
 			}
 			store, err := flags.open(cmd.Context(), from, errs)
 			if err != nil {

@@ -62,7 +62,7 @@ func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	expect(t, 0, "", "cli", "--server", s.Addr, super, "deleteall", "/app")
 	expect(t, 0, `old: "timeout=30s\n`, "log", "/app/config", cfg, "--values")
 	undo := printedCommand(t, "log", "/app", cfg)
-	undo[3] = dir // replace the placeholder BACKUP in the suggested command
+	undo[3] = dir // instead of the server's own log
 	apply := printedCommand(t, append(undo, super)...)
 	if strings.Contains(strings.Join(apply, " "), "super:test") {
 		t.Errorf("the suggested command contains the password: %q", apply)
@@ -138,6 +138,9 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	text := strings.Replace(string(sample), "sasl:app", "world:anyone", 1)
 	expect(t, 0, "cannot set sequence counters", "import", write(t, text), "--server", apache.Addr) // an imported znode's ACL excludes this user
 	expect(t, 0, "2 overwritten", "import", write(t, strings.NewReplacer("retries=5", "retries=6", "ip:10.0.0.0/8", "ip:10.0.0.0/16").Replace(text)), "--server", apache.Addr, "--overwrite", super)
+	queue := write(t, "/q: {acl: 'world:anyone:cdrwa', sequence: 10}", "/q/n-0000000003: {acl: 'world:anyone:cdrwa'}")
+	expect(t, 1, "fail with NodeExists", "import", queue, "--server", apache.Addr)
+	expect(t, 0, "Applied: 2 created", "import", queue, "--server", apache.Addr, "--ignore-sequence-counters")
 	want, s := exported(t, "--server", apache.Addr, "--path", "/app", super), foreground(t, testSuper)
 	expect(t, 0, "Applied: 5 created", "import", write(t, want), "--server", s.Addr, super)
 	if got := exported(t, "--server", s.Addr, "--path", "/app", super); got != want || !strings.Contains(got, "    - world:anyone:r\n  data:") || !strings.Contains(got, "/16") {

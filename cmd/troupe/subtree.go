@@ -132,13 +132,14 @@ func znodeFlag(name, value string) (string, error) {
 // planFlags are the flags that restore --path and import share.
 type planFlags struct {
 	subtree.Options
-	as, since string
+	as, since, id string
 }
 
 func (f *planFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.as, "as", "", "write the subtree under this path instead of its own")
 	cmd.Flags().BoolVar(&f.Overwrite, "overwrite", false, "also reset the data and ACLs of existing znodes that differ")
 	cmd.Flags().StringVar(&f.since, "unchanged-since", "", "skip znodes that were modified after this zxid; use the zxid that an earlier plan printed")
+	cmd.Flags().StringVar(&f.id, "plan-id", "", "with --unchanged-since: the id that the earlier plan printed, which reveals deletions and ACL changes since")
 	cmd.Flags().BoolVar(&f.Verbose, "verbose", false, "list every znode of the plan")
 }
 
@@ -148,10 +149,38 @@ func (f *planFlags) parse() (err error) {
 			return &usageError{fmt.Errorf("--unchanged-since: %w", err)}
 		}
 	}
+	if f.id != "" {
+		if f.since == "" {
+			return &usageError{errors.New("--plan-id needs --unchanged-since")}
+		}
+		if f.ExpectedID, err = subtree.ParsePlanID(f.id); err != nil {
+			return &usageError{fmt.Errorf("--plan-id: %w", err)}
+		}
+	}
 	if f.as != "" {
 		f.as, err = znodeFlag("as", f.as)
 	}
 	return err
+}
+
+// guardFlags returns the flags with which a later command skips the znodes that clients change after this plan.
+func (f *planFlags) guardFlags(plan *subtree.Plan) string {
+	switch {
+	case f.since == "":
+		return fmt.Sprintf("--unchanged-since %v --plan-id %v", plan.Zxid, plan.ID)
+	case f.id == "":
+		return fmt.Sprintf("--unchanged-since %v", f.UnchangedSince)
+	}
+	return fmt.Sprintf("--unchanged-since %v --plan-id %v", f.UnchangedSince, f.ExpectedID)
+}
+
+// unverifiedError returns an error if the plan has skipped znodes that may or may not have changed.
+func unverifiedError(plan *subtree.Plan) error {
+	if plan.UnverifiedCount == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d znodes were skipped, because clients may have deleted them or set their ACL after the plan. "+
+		"Print a new plan, without --unchanged-since and --plan-id, to see what still differs", plan.UnverifiedCount)
 }
 
 // applyPlan carries out an import or restore plan after it was printed, and reports the result.
@@ -168,7 +197,7 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	case len(done.Conflicts) > 0:
 		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. Run the command with --dry-run to see what still differs", len(done.Conflicts))
 	}
-	return nil
+	return unverifiedError(plan)
 }
 
 // warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.

@@ -45,6 +45,8 @@ type ExtractedSubtree struct {
 	// ChangedPaths has the paths that were deleted, or whose ACL was set, after SubtreeSelection.ChangedSince.
 	// Creates and data writes are not listed, because a znode's Stat has their zxids.
 	ChangedPaths map[string]bool
+	// ChangedPathsIncomplete means that one of the LogGaps ends after SubtreeSelection.ChangedSince.
+	ChangedPathsIncomplete bool
 }
 
 // extraction replays the ensemble's history from a snapshot to the present. At the recovery target it copies the
@@ -95,7 +97,7 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, form(x.Time))
 	}
 	if x.damage != nil {
-		x.gap(nil, fmt.Sprintf("the log after %v could not be read, so --unchanged-since detects only changes to znode data: %v", x.tree.AppliedZxid(), x.damage))
+		x.gap(nil, fmt.Sprintf("the log after %v could not be read: %v", x.tree.AppliedZxid(), x.damage))
 	} else if unread != nil {
 		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
 	}
@@ -221,6 +223,9 @@ func (x *extraction) capture() {
 // the tree at the end of the gap, or nil if that is unknown.
 func (x *extraction) gap(after *znode.Tree, what string) {
 	x.LogGaps = append(x.LogGaps, what)
+	if after == nil || after.AppliedZxid() > x.ChangedSince {
+		x.ChangedPathsIncomplete = true
+	}
 	for i := range x.Nodes {
 		n := &x.Nodes[i]
 		var z *schema.Znode

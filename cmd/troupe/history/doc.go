@@ -5,5 +5,8 @@
 // checkpoint. For requests from before that checkpoint, results can only be inferred from the checkpoint's znodes
 // (infer_results.go), unless the WAL reaches back to the first request and is replayed on an empty tree.
 //
+// ExtractSubtree uses the same files to undo a deletion. It is exact for restore points that can be replayed. For earlier
+// ones it returns only the znodes that the checkpoint proves, and lists the others (early_requests.go).
+//
 // The server may be running: package persistence/unlocked reads its files without a lock.
 package history

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"troupe/cmd/troupe/backup"
+	"troupe/wire"
 	"troupe/wire/schema"
 )
 
@@ -46,6 +47,8 @@ type History struct {
 	// Gaps are the parts of the log that a backup does not have.
 	Gaps     []backup.LogGap `json:"gaps,omitempty"`
 	UndoHint *UndoHint       `json:"undo,omitempty"`
+	// ReplayableFrom is the earliest zxid whose znodes a server's own files have completely.
+	ReplayableFrom wire.Zxid `json:"-"`
 
 	bounded bool // the query has --since or --until
 	values  bool

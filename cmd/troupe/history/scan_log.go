@@ -28,6 +28,7 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 	s.committed = math.MaxInt64
 	s.h.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
 		s.tree, s.previous = t, t.AppliedZxid()
+		r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 		s.record(r)
 		return nil
 	})
@@ -36,50 +37,81 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 
 // ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
 func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
+	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) error {
+		s := newScan(q)
+		s.tree, s.committed, s.h.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
+		h, s.h.ReplayableFrom = s.h, log.tree.AppliedZxid()
+		return log.scan(func(r *schema.Record) error {
+			s.record(r)
+			return nil
+		})
+	})
+	return h, err
+}
+
+// serverLog is the WAL of a server, with the earliest tree on which it can be replayed.
+type serverLog struct {
+	tree               *znode.Tree // empty if the log is complete, and otherwise the last checkpoint
+	trimmed, committed wire.Zxid
+	scan               func(each func(*schema.Record) error) error
+}
+
+// withServerLog opens a server's files, and calls use. It tries again if the running server removes a file meanwhile.
+func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
 	if backup.HasServerFiles(dataDir) {
 		parent, state, log, err := backup.SymlinkDataDirs(dataDir, dataLogDir)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
 	for range attempts {
-		if h, err = read(dataDir, dataLogDir, q); err == nil || !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
-			return h, err
+		err = openServerLog(dataDir, dataLogDir, use)
+		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+			break
 		}
 	}
-	return nil, err
+	return err
 }
 
-func read(dataDir, dataLogDir string, q Query) (h *History, err error) {
+func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
 	o := unlocked.New().Options()
 	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if !standing.HasData {
-		return nil, fmt.Errorf("there is no server data in %s", dataDir)
+		return fmt.Errorf("there is no server data in %s", dataDir)
 	}
 	state, log, _, err := persistence.Open(dataDir, dataLogDir, o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	s := newScan(q)
-	s.h.ReachesFirstTxn, s.committed = log.TrimmedZxid() == 0, log.CommittedZxid()
+	l := &serverLog{tree: znode.New(), trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
 	if log.ClusterID() == "" {
-		s.committed = log.LastZxid() // in the log of a standalone server, everything is committed
+		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
 	if err := log.CheckSnapshotZxid(applied(state)); err != nil {
-		return nil, err
+		return err
 	}
-	if s.tree = znode.New(); !s.h.ReachesFirstTxn {
-		if s.tree, err = load(state); err != nil {
-			return nil, err
+	if l.trimmed != 0 {
+		if l.tree, err = load(state); err != nil {
+			return err
 		}
 	}
-	return s.h, log.Scan(0, s.entry)
+	l.scan = func(each func(*schema.Record) error) error {
+		return log.Scan(0, func(e schema.Entry) error {
+			r, err := recovery.DecodeRecord(e)
+			if err != nil {
+				return err
+			}
+			r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
+			return each(r)
+		})
+	}
+	return use(l)
 }
 
 func applied(s *snapshot.Snapshot) wire.Zxid {
@@ -144,19 +176,9 @@ func (s *scan) node(path string) *schema.Znode {
 	return z
 }
 
-func (s *scan) entry(e schema.Entry) error {
-	r, err := recovery.DecodeRecord(e)
-	if err != nil {
-		return err
-	}
-	s.record(r)
-	return nil
-}
-
 // record adds a record's matching changes to the history. It applies the record to the tree, unless the checkpoint
 // already contains it.
 func (s *scan) record(r *schema.Record) {
-	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 	if s.h.FirstZxid == "" {
 		s.h.FirstZxid = r.Zxid.String()
 	}
@@ -172,7 +194,8 @@ func (s *scan) record(r *schema.Record) {
 		found = s.subtree().results(r, &txn, &out)
 		for i := range found {
 			z := s.node(found[i].Path)
-			if found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral; s.showsValues(&found[i]) {
+			found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral
+			if s.showsValues(&found[i]) {
 				found[i].Old = valueOf(z)
 			}
 		}
@@ -186,11 +209,13 @@ func (s *scan) record(r *schema.Record) {
 	for _, c := range found {
 		s.deletions.add(s.Query, &c, s.previous)
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
-		if c.Committed = r.Zxid <= s.committed; s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
+		c.Committed = r.Zxid <= s.committed
+		if s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
 			s.h.Changes = append(s.h.Changes, c)
 		}
 	}
-	if s.previous, s.h.UndoHint = r.Zxid, s.deletions.latest; r.Op == wire.OpCloseSession {
+	s.previous, s.h.UndoHint = r.Zxid, s.deletions.latest
+	if r.Op == wire.OpCloseSession {
 		delete(s.deletions.open, r.Session.String())
 	}
 }

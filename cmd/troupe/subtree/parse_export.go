@@ -19,8 +19,15 @@ import (
 	"troupe/wire"
 )
 
-// chunkBytes is about how much of a large file is parsed at a time. YAML's syntax tree takes many times the text's size.
-const chunkBytes = 4 << 20
+const (
+	// MaxFileBytes limits an export file, and also its content once YAML aliases are expanded.
+	MaxFileBytes = 1 << 30
+	// chunkBytes is about how much of a large file is parsed at a time. YAML's syntax tree takes many times the text's size.
+	chunkBytes = 1 << 20
+	// maxChunkTokens limits the syntax tree of a text that cannot be split, because it has no path at the start of a line.
+	maxChunkTokens = 1 << 20
+	maxErrorLength = 600
+)
 
 // LineError is an error in an export file, with its line number.
 type LineError struct {
@@ -34,10 +41,30 @@ type reader struct {
 	nodes  []Node
 	lines  map[string]int // line number of each path
 	offset int            // lines before the current chunk
+	size   int64          // of the nodes so far, with aliases expanded
+
+	anchors     map[string]*yaml.Node // of earlier chunks
+	dataAnchors map[*yaml.Node]bool   // unquoted data with an anchor that no alias has used yet
+	// The parsed fields of the current chunk, which aliases share.
+	data map[fieldValue][]byte
+	acls map[*yaml.Node][]wire.ACL
 }
 
+type fieldValue struct {
+	name  string
+	value *yaml.Node
+}
+
+// errorf returns an error that is safe to print, whatever the file contains.
 func (r *reader) errorf(at *yaml.Node, format string, args ...any) error {
-	return &LineError{r.offset + at.Line, fmt.Sprintf(format, args...)}
+	text := fmt.Sprintf(format, args...)
+	if len(text) > maxErrorLength {
+		text = strings.ToValidUTF8(text[:maxErrorLength/3]+"..."+text[len(text)-maxErrorLength*2/3:], "")
+	}
+	if !printable(text, "") {
+		text = strconv.Quote(text)
+	}
+	return &LineError{at.Line, text}
 }
 
 // ParseExport parses and validates an export, which a person may have edited or written.
@@ -46,7 +73,7 @@ func ParseExport(content []byte) ([]Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{lines: make(map[string]int)}
+	r := &reader{lines: make(map[string]int), anchors: make(map[string]*yaml.Node), dataAnchors: make(map[*yaml.Node]bool)}
 	for rest := text; rest != ""; {
 		end := len(rest)
 		if i := strings.Index(rest[min(chunkBytes, end):], "\n/"); i >= 0 {
@@ -60,6 +87,9 @@ func ParseExport(content []byte) ([]Node, error) {
 	if lines := "\n" + text; strings.Contains(lines, "\n"+firstLine) && !strings.Contains(lines, "\n"+lastLine) {
 		return nil, &LineError{strings.Count(strings.TrimSuffix(text, "\n"), "\n") + 1,
 			fmt.Sprintf("the file is truncated: it begins with %q and lacks %q. If you shortened it on purpose, add that line", firstLine, lastLine)}
+	}
+	if err := r.checkDataAnchors(); err != nil {
+		return nil, err
 	}
 	if len(r.nodes) == 0 {
 		return nil, &LineError{1, "the file has no znodes"}
@@ -81,7 +111,7 @@ func decode(content []byte) (string, error) {
 		}
 	}
 	forbidden := func(r rune) bool {
-		return r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r <= 0x9f || r == 0xfffe || r == 0xffff
+		return r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r <= 0x9f || r == 0x2028 || r == 0x2029 || r == 0xfffe || r == 0xffff
 	}
 	if i := strings.IndexFunc(t.Content, forbidden); i >= 0 {
 		c, _ := utf8.DecodeRuneInString(t.Content[i:])
@@ -93,7 +123,16 @@ func decode(content []byte) (string, error) {
 var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 
 func (r *reader) chunk(text string) error {
-	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
+	if len(text) > maxChunkTokens && countTokens(text) > maxChunkTokens {
+		return &LineError{r.offset + 1, "this part of the file is too large to parse at once: start each znode's path, unquoted, on a line of its own"}
+	}
+	r.data, r.acls = make(map[fieldValue][]byte), make(map[*yaml.Node][]wire.ACL)
+	d, shift, err := r.decoderWithAnchors(text)
+	if err != nil {
+		return err
+	}
+	lines := strings.Split(text, "\n")
+	for {
 		var doc yaml.Node
 		err := d.Decode(&doc)
 		if errors.Is(err, io.EOF) {
@@ -105,13 +144,17 @@ func (r *reader) chunk(text string) error {
 				line, _ = strconv.Atoi(m[1]) // yields 0 for an error on line 1, whose number the YAML library omits
 				why = why[len(m[0]):]
 			}
-			return &LineError{r.offset + max(line, 1), "invalid YAML: " + why + pasteHint(text)}
+			return r.errorf(&yaml.Node{Line: max(line+shift, r.offset+1)}, "invalid YAML: %s%s", why, pasteHint(text))
 		}
 		top := doc.Content[0]
+		r.index(top, shift)
 		if top.Kind != yaml.MappingNode && !isNull(top) {
 			return r.errorf(top, "expected a znode path followed by a colon, as in '/app:'")
 		}
 		for pair := range slices.Chunk(top.Content, 2) {
+			if err := r.checkLiteral(pair[1], lines); err != nil {
+				return err
+			}
 			if err := r.znode(pair[0], resolve(pair[1])); err != nil {
 				return err
 			}
@@ -141,7 +184,7 @@ func resolve(n *yaml.Node) *yaml.Node {
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
 func (r *reader) znode(key, fields *yaml.Node) error {
-	n := Node{Path: key.Value, Line: r.offset + key.Line}
+	n := Node{Path: key.Value, Line: key.Line}
 	switch first := r.lines[n.Path]; {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
 		return r.errorf(key, "%q is not a valid path: a znode path starts with / and has no trailing slash; if this is a field, indent it below its znode", n.Path)
@@ -171,6 +214,16 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	case seen["ttl"] != (n.Kind == wire.TTL):
 		return r.errorf(key, "%s needs both 'kind: ttl' and a ttl field to be a TTL znode: add the missing field, or remove the other", QuotePath(n.Path))
 	}
+	r.size += int64(len(n.Path) + len(n.Data))
+	for _, a := range n.ACL {
+		r.size += int64(len(a.ID.Scheme) + len(a.ID.ID))
+	}
+	if r.lines[parentOf(n.Path)] == 0 { // its ancestors will be added
+		r.size += int64(len(n.Path)) * int64(strings.Count(n.Path, "/")-1) / 2
+	}
+	if r.size > MaxFileBytes {
+		return r.errorf(key, "the znodes so far exceed 1 GiB, counting every alias and missing parent: split the file")
+	}
 	r.lines[n.Path], r.nodes = n.Line, append(r.nodes, n)
 	return nil
 }
@@ -196,6 +249,10 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
 		return r.errorf(value, "the YAML tag %s is not supported: put text in quotes, and binary data in the field base64", value.Tag)
 	}
+	if data, parsed := r.data[fieldValue{name, value}]; parsed {
+		n.Data = data
+		return nil
+	}
 	switch name {
 	case "data":
 		if value.Style == 0 && (strings.HasPrefix(text, "“") || strings.HasPrefix(text, "‘")) {
@@ -203,12 +260,14 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 		}
 		if !isNull(value) {
 			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
+			r.data[fieldValue{name, value}] = n.Data
 		}
 	case "base64":
 		data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
-		if n.Data = data; err != nil {
+		if err != nil {
 			return r.errorf(value, "%v", err)
 		}
+		n.Data, r.data[fieldValue{name, value}] = data, data
 	case "kind":
 		for kind, known := range kindNames {
 			if strings.EqualFold(text, known) {
@@ -220,12 +279,14 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	case "ttl":
 		const maxTTL = 1<<40 - 1 // milliseconds, ZooKeeper's limit
 		d, err := time.ParseDuration(text)
-		if n.TTL = d.Milliseconds(); err != nil || n.TTL <= 0 || n.TTL > maxTTL {
+		n.TTL = d.Milliseconds()
+		if err != nil || n.TTL <= 0 || n.TTL > maxTTL {
 			return r.errorf(value, "ttl is %q: want a duration with a unit, as in 90s or 24h, from 1ms to 34 years", text)
 		}
 	default:
 		v, err := strconv.ParseUint(text, 10, 31)
-		if *counter = int32(v); err != nil {
+		*counter = int32(v)
+		if err != nil {
 			return r.errorf(value, "%s is %q: want a whole number from 0 to 2147483647", name, text)
 		}
 	}
@@ -233,6 +294,10 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 }
 
 func (r *reader) acl(n *Node, value *yaml.Node) error {
+	if acl, parsed := r.acls[value]; parsed {
+		n.ACL = acl
+		return nil
+	}
 	entries := []*yaml.Node{value}
 	if value.Kind == yaml.SequenceNode {
 		entries = value.Content
@@ -245,7 +310,8 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		}
 		a := wire.ACL{ID: wire.ID{Scheme: text[:first], ID: text[first+1 : last]}}
 		var unknown []rune
-		if a.Perms, unknown = wire.ParsePerms(text[last+1:]); len(unknown) > 0 {
+		a.Perms, unknown = wire.ParsePerms(text[last+1:])
+		if len(unknown) > 0 {
 			return r.errorf(entry, "unknown permission %q in an ACL entry: use the letters c, d, r, w and a", unknown[0])
 		}
 		switch scheme := a.ID.Scheme; {
@@ -256,6 +322,8 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		}
 		n.ACL = append(n.ACL, a)
 	}
+	n.ACL = slices.Clip(n.ACL)
+	r.acls[value] = n.ACL
 	return nil
 }
 

@@ -2,9 +2,11 @@ package subtree
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -22,6 +24,13 @@ type Options struct {
 	// SkipPath reports whether a path must be neither created nor overwritten, in addition to those that
 	// UnchangedSince protects. It may be nil.
 	SkipPath func(path string) bool
+	// HistoryIncomplete means that SkipPath may miss deletions and ACL changes after UnchangedSince. The plan then
+	// writes only where the live znodes prove that there were none.
+	HistoryIncomplete bool
+	// ExpectedID is the ID of the earlier plan that printed UnchangedSince, or zero.
+	ExpectedID PlanID
+	// IgnoreSequenceCounters allows a plan after which sequential creates would collide with the copied znodes.
+	IgnoreSequenceCounters bool
 	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence: it is raised to that value minus
 	// the number of children to be created. Otherwise it is raised to Node.NextSequence first, so that clients may add
 	// sequential children meanwhile.
@@ -59,6 +68,13 @@ type Plan struct {
 	// PreservesVersions reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
 	// start at 0 in the copies.
 	PreservesVersions bool
+	// ID lets a later plan detect deletions and ACL changes since this one.
+	ID PlanID
+	// UnverifiedCount is the number of znodes that are skipped because a client may have changed them after
+	// Options.UnchangedSince.
+	UnverifiedCount int
+
+	distrustMissing, distrustACLs bool // the ID shows, or cannot rule out, that znodes were deleted, or ACLs set
 
 	conn    *Conn
 	opts    Options
@@ -74,16 +90,36 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 	if err != nil {
 		return nil, err
 	}
+	inferSequenceCounters(all)
 	if p.PreservesVersions, err = conn.SupportsSettingVersions(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := conn.read(ctx, []wire.Request{&wire.Sync{Path: "/"}}); err != nil {
+	if err := p.compareAll(ctx, all); err != nil {
 		return nil, err
 	}
+	if o.UnchangedSince != 0 && o.HistoryIncomplete && p.ID != o.ExpectedID {
+		if err := p.compareWithDistrust(ctx, all); err != nil {
+			return nil, err
+		}
+	}
+	return p, p.preflight(ctx)
+}
+
+// compareAll plans the writes for all nodes, and discards those of an earlier call.
+func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
+	conn, o := p.conn, p.opts
+	p.Changes, p.writes, p.aclLast, p.UnchangedCount, p.UnverifiedCount, p.ID = nil, nil, nil, 0, 0, emptyPlanID
+	if _, err := conn.read(ctx, []wire.Request{&wire.Sync{Path: "/"}}); err != nil {
+		return err
+	}
 	p.Zxid = conn.LastZxid()
+	root, err := conn.inspect(ctx, []string{"/"})
+	if err != nil {
+		return err
+	}
 	o.Progress.Start("Comparing", int64(len(all)), "znodes")
 	defer o.Progress.Stop()
-	parents := make(map[string]*parent)
+	parents := map[string]*parent{"/": parentAt(&root[0])}
 	for batch := range slices.Chunk(all, readBatch) {
 		var paths []string
 		for _, n := range batch {
@@ -93,18 +129,19 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 		}
 		states, err := conn.inspect(ctx, paths)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, n := range batch {
 			live := &state{code: wire.NoNode}
 			if len(paths) > 0 && paths[0] == n.Path {
 				live, paths, states = &states[0], paths[1:], states[1:]
 			}
-			parents[n.Path] = p.add(n, live, parents[parentOf(n.Path)])
+			p.ID.add(n, live, cmp.Or(o.UnchangedSince, p.Zxid))
+			parents[n.Path] = p.add(n, live, cmp.Or(parents[parentOf(n.Path)], &parent{}))
 		}
 		o.Progress.Add(len(batch))
 	}
-	return p, p.preflight(ctx)
+	return p.checkSequenceCounters(all, parents)
 }
 
 // order returns the nodes depth first, with all their ancestors.
@@ -135,6 +172,17 @@ type parent struct {
 	step    *step // the step that creates the znode or raises its counter; may be nil
 	missing bool
 	blocked bool // the znode will not exist, or cannot have children
+	// pzxid is that of the last create or delete of a live child. A missing znode inherits it.
+	pzxid    wire.Zxid
+	sequence int32 // the sequence counter that the plan leaves behind, if the server cannot set it
+}
+
+// parentAt returns the parent for a znode that exists.
+func parentAt(live *state) *parent {
+	if live.code == wire.NoAuth { // the stat may be unknown
+		return &parent{pzxid: math.MaxInt64}
+	}
+	return &parent{pzxid: live.stat.Pzxid}
 }
 
 // add plans the writes for one znode, given its state on the server and the plan for its parent.
@@ -144,7 +192,7 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	switch {
 	case n.Kind == wire.Ephemeral:
 		note(Skip, "ephemeral")
-	case up != nil && up.blocked:
+	case up.blocked:
 		note(Skip, "its parent is skipped")
 	case live.stat.EphemeralOwner != 0:
 		note(Skip, "an ephemeral znode has this path now")
@@ -152,16 +200,21 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 		if !n.IsAboveSubtree {
 			note(Skip, "it exists, and its ACL forbids reading it")
 		}
-		return nil
+		return parentAt(live)
 	case missing && p.protected(n, live, false):
 		note(Skip, "deleted after the plan")
+	case missing && p.distrustMissing && up.pzxid > p.opts.UnchangedSince:
+		note(Skip, "it may have been deleted after the plan")
+		p.UnverifiedCount++
 	case missing:
 		s := &step{Node: n, kind: createNode}
-		if p.writes = append(p.writes, s); up != nil && up.step != nil {
+		p.writes = append(p.writes, s)
+		if up.step != nil {
 			up.step.children++
 		}
+		up.sequence++
 		note(Create, "")
-		return &parent{step: s, missing: true}
+		return &parent{step: s, missing: true, pzxid: up.pzxid}
 	default:
 		return p.compare(n, live, note)
 	}
@@ -185,8 +238,9 @@ func awaitsData(n *Node, live *state) bool {
 }
 
 // compare plans the writes for a znode that already exists on the server.
-func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *parent) {
-	before := len(p.Changes)
+func (p *Plan) compare(n *Node, live *state, note func(Action, string)) *parent {
+	before, self := len(p.Changes), parentAt(live)
+	self.sequence = p.conn.sequence(live.stat)
 	staged := isStaging(live.acl, n.ACL)
 	data, acl := !n.IsAboveSubtree && !bytes.Equal(live.data, n.Data), !n.IsAboveSubtree && !staged && !sameACL(live.acl, n.ACL)
 	var what []string
@@ -202,8 +256,12 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *p
 		note(DiffersButKept, detail)
 	case p.protected(n, live, data):
 		note(Skip, "changed after the plan")
+	case acl && p.distrustACLs && live.stat.Aversion != 0:
+		note(Skip, "its ACL may have been set after the plan")
+		p.UnverifiedCount++
 	default:
-		if note(Overwrite, detail); data {
+		note(Overwrite, detail)
+		if data {
 			p.writes = append(p.writes, &step{Node: n, kind: setData, seen: live.stat})
 		}
 		if acl {
@@ -214,9 +272,9 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *p
 		note(AdjustVersionsOrACL, "finish the ACL of an interrupted run")
 		p.aclLast = append(p.aclLast, &step{Node: n, kind: finishACL, seen: live.stat})
 	}
-	if now := p.conn.sequence(live.stat); p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now {
+	if now := self.sequence; p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now {
 		note(AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
-		self = &parent{step: &step{Node: n, kind: raiseSequence}}
+		self.step = &step{Node: n, kind: raiseSequence}
 		p.writes = append(p.writes, self.step)
 	}
 	if len(p.Changes) == before && !n.IsAboveSubtree {
@@ -249,7 +307,8 @@ func (p *Plan) Print(w io.Writer) {
 			if c.Action != a {
 				continue
 			}
-			if n++; n <= maxListed || p.opts.Verbose {
+			n++
+			if n <= maxListed || p.opts.Verbose {
 				fmt.Fprintf(w, "  %-9s  %s%s\n", a, QuotePath(c.Path), strings.TrimSuffix(": "+c.Detail, ": "))
 			}
 		}

@@ -1,0 +1,77 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/subtree"
+)
+
+// isServerLog reports whether the --from of a subtree restore selects a server's own files rather than a backup.
+func isServerLog(from string) bool {
+	return from == "" || !isBackup(from) && (backup.HasServerFiles(from) || backup.HasServerFiles(filepath.Join(from, "troupe")))
+}
+
+// runFromLog restores the subtree from the log in a data directory, by default that of the zoo.cfg.
+func (r *subtreeRestore) runFromLog(cmd *cobra.Command, zooCfg, dataDir string, at backup.RecoveryTarget) error {
+	switch {
+	case dataDir == "" && zooCfg == "" && r.servers.server != "":
+		return &usageError{errors.New("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")}
+	case at.Zxid == 0 && at.Time.IsZero():
+		return &usageError{errors.New("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")}
+	}
+	return r.restore(cmd, zooCfg, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
+		q := history.UndoQuery{SubtreeSelection: selection, IncludeUnverified: r.unverified}
+		if cfg := r.servers.cfg; cfg != nil && (dataDir == "" || sameFile(dataDir, cfg.DataDir)) {
+			q.LiveZxid = conn.LastZxid()
+			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
+		}
+		return history.ExtractSubtree(dataDir, dataDir, q)
+	})
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// printUnproven lists what a server's log no longer has. It returns an error if the plan leaves out any of that.
+func (r *subtreeRestore) printUnproven(x *history.RecoveredSubtree, out io.Writer) error {
+	const maxListed = 20
+	if len(x.Unproven) == 0 {
+		return nil
+	}
+	fmt.Fprintf(out, "The server's checkpoint (zxid %v) is later than the restore point, so its log does not prove the state of these znodes:\n", x.Checkpoint)
+	lost, rebuilt := 0, 0
+	for i, z := range x.Unproven {
+		label := "lost"
+		if z.Rebuilt {
+			label = "unverified"
+			rebuilt++
+		} else {
+			lost++
+		}
+		if i < maxListed || r.plan.Verbose {
+			fmt.Fprintf(out, "  %-10s %s: %s\n", label, subtree.QuotePath(z.Path), z.Reason)
+		}
+	}
+	if len(x.Unproven) > maxListed && !r.plan.Verbose {
+		fmt.Fprintf(out, "  ... and %d more (--verbose lists all)\n", len(x.Unproven)-maxListed)
+	}
+	if rebuilt > 0 && !r.unverified {
+		fmt.Fprintf(out, "--unverified restores %d of them as if their requests had succeeded. Add --as to inspect the result first.\n", rebuilt)
+		lost += rebuilt
+	}
+	if lost == 0 {
+		return nil
+	}
+	return fmt.Errorf("the subtree is incomplete: %d znodes were not restored. Restore them from a backup, or try another server's log", lost)
+}

@@ -1,0 +1,119 @@
+package subtree
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"troupe/bench/zktest"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+func TestParseExport_RefusesDataThatYAMLWouldChange(t *testing.T) {
+	const head = "/a:\n  acl: world:anyone:r\n  data: "
+	for _, data := range []string{"pass #word", "a\t#b", "#ff0000", "&Xy12", "&Xy12 rest", "! x", "!x", "a\u2028b"} {
+		if nodes, err := ParseExport([]byte(head + data + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 3: ") {
+			t.Errorf("data: %s: got %+v, %v, want an error in line 3", data, nodes, err)
+		}
+	}
+	for data, want := range map[string]string{
+		"a#b": "a#b", "a&b": "a&b", "'pass #word' # comment": "pass #word", "x\n  # comment": "x",
+		"&shared x\n/b: {acl: 'world:anyone:r', data: *shared} # comment": "x",
+	} {
+		if nodes, err := ParseExport([]byte(head + data + "\n")); err != nil || string(nodes[len(nodes)-1].Data) != want {
+			t.Errorf("data: %s: got %+v, %v, want %q", data, nodes, err, want)
+		}
+	}
+}
+
+func TestParseExport_AliasesShareMemoryAndWorkAcrossChunks(t *testing.T) {
+	text := "/a: &n\n  acl: world:anyone:r\n  data: " + strings.Repeat("x", 200_000) + "\n" +
+		"/filler:\n  acl: world:anyone:r\n  data: " + strings.Repeat("y", 2*chunkBytes) + "\n/b: *n\n/c: *n\n"
+	nodes := must(ParseExport([]byte(text)))
+	if b, c := nodes[2], nodes[3]; len(b.Data) != 200_000 || &b.Data[0] != &c.Data[0] || c.Line != 8 {
+		t.Errorf("%d bytes, last line %d; want 200000 bytes that both aliases share, and line 8", len(b.Data), c.Line)
+	}
+	many := []byte(text)
+	for i := range 6000 {
+		many = fmt.Appendf(many, "/n%d: *n\n", i)
+	}
+	if _, err := ParseExport(many); err == nil || !strings.Contains(err.Error(), "exceed 1 GiB") {
+		t.Errorf("error = %v, want the limit", err)
+	}
+}
+
+func TestParseExport_ErrorsAreShortAndEscaped(t *testing.T) {
+	for _, text := range []string{"/a:\n  data: !%1b%5b2J x\n", strings.Repeat("x", 1000) + ": 1\n", "/a: [" + strings.Repeat("1,", 2*maxChunkTokens) + "]\n"} {
+		if _, err := ParseExport([]byte(text)); err == nil || len(err.Error()) > 2*maxErrorLength || !printable(err.Error(), "") {
+			t.Errorf("%.40q: error = %.2000q, want a short, printable one", text, err)
+		}
+	}
+}
+
+func queue(counter int32, numbers ...int) []Node {
+	nodes := []Node{{Path: "/q", ACL: wire.OpenACL, NextSequence: counter}}
+	for _, number := range numbers {
+		nodes = append(nodes, open(fmt.Sprintf("/q/n-%010d", number), ""))
+	}
+	return nodes
+}
+
+func TestImport_NeverJamsAQueue(t *testing.T) {
+	c := connect(t, client.Options{Servers: []string{zktest.Start(t).Addr()}})
+	plan := func(nodes []Node, o Options) error { // as for a server that cannot set counters
+		p := &Plan{conn: c, opts: o}
+		all := must(p.order(nodes))
+		inferSequenceCounters(all)
+		return p.compareAll(t.Context(), all)
+	}
+	for _, nodes := range [][]Node{queue(10, 3, 4, 9), queue(0, 5), queue(0, 5)[1:]} {
+		if err := plan(nodes, Options{}); err == nil || !strings.Contains(err.Error(), "NodeExists") {
+			t.Errorf("%+v: error = %v, want a refusal", nodes, err)
+		}
+		if err := plan(nodes, Options{IgnoreSequenceCounters: true}); err != nil {
+			t.Error(err)
+		}
+	}
+	for _, nodes := range [][]Node{queue(3, 0, 1, 2), queue(500), queue(0, 1_700_000_000)} {
+		if err := plan(nodes, Options{}); err != nil {
+			t.Errorf("%+v: %v", nodes, err)
+		}
+	}
+	apply(t, c, queue(0, 1, 5), Options{ExactSequenceCounters: true})
+	if next := must(c.conn.Create(t.Context(), "/q/n-", nil, wire.OpenACL, wire.ModePersistentSequential)); next != "/q/n-0000000006" {
+		t.Errorf("after a file without a counter, the next name is %s, want number 6", next)
+	}
+}
+
+func TestPlan_WithoutHistoryKeepsDeletionsAndACLsAfterTheEarlierPlan(t *testing.T) {
+	ctx, c := t.Context(), connect(t, server(t))
+	wanted := []Node{open("/a", ""), open("/a/acl", ""), open("/a/deleted", ""), open("/b", ""), open("/b/x", ""), open("/b/y", "")}
+	apply(t, c, wanted[:4], Options{})
+	adminOnly := []wire.ACL{{Perms: wire.PermRead | wire.PermAdmin, ID: wire.OpenACL[0].ID}}
+	must(c.conn.SetACL(ctx, "/a/acl", adminOnly, -1))
+	first := must(NewPlan(ctx, c, slices.Clone(wanted), Options{Overwrite: true}))
+	check := func(when string, id PlanID, want ...string) {
+		t.Helper()
+		o := Options{Overwrite: true, UnchangedSince: first.Zxid, HistoryIncomplete: true, ExpectedID: id}
+		var got []string
+		for _, change := range must(NewPlan(ctx, c, slices.Clone(wanted), o)).Changes {
+			got = append(got, fmt.Sprint(change.Action, " ", change.Path))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: plan = %q, want %q", when, got, want)
+		}
+	}
+	id := must(ParsePlanID(first.ID.String()))
+	check("nothing has changed", id, "overwrite /a/acl", "create /b/x", "create /b/y")
+	check("without the id", PlanID{}, "skip /a/acl", "create /b/x", "create /b/y")
+
+	must(c.conn.Multi(ctx, &wire.Delete{Path: "/a/deleted", Version: -1}))
+	must(c.conn.SetACL(ctx, "/a/acl", adminOnly, -1))
+	check("after a client's writes", id, "skip /a/acl", "skip /a/deleted", "create /b/x", "create /b/y")
+
+	first = must(NewPlan(ctx, c, slices.Clone(wanted), Options{Overwrite: true}))
+	apply(t, c, wanted[4:5], Options{})
+	check("after an interrupted run", first.ID, "overwrite /a/acl", "create /a/deleted", "create /b/y")
+}
