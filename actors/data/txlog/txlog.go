@@ -143,7 +143,7 @@ func (l *Log) write(c actor.Context) {
 	if l.queue = l.queue[:0]; cap(l.queue) > maxReusedQueue {
 		l.queue = nil
 	}
-	c.Send(l.tell, &Durable{last})
+	supervise.SendInline(c, l.tell, &Durable{last}) // the role answers with an Ack or a Commit, which a client waits for
 }
 
 func (l *Log) enter(m *SetCurrentEpoch) error {

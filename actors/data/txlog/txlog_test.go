@@ -108,7 +108,7 @@ func newBench(t *testing.T) *fixture {
 			record(c)
 		})
 	}))
-	b.leader = b.root.Spawn(actor.PropsFromFunc(record))
+	b.leader = b.root.Spawn(supervise.Props(zerolog.Nop(), "leader", func() actor.Actor { return actor.ReceiveFunc(record) }))
 	b.log = wait.Receive(t, spawned)
 	t.Cleanup(func() {
 		_ = b.root.StopFuture(parent).Wait() // fails only if the test has already failed

@@ -171,7 +171,7 @@ func (l *Link) goUp(c actor.Context) {
 	l.up = true
 	l.seen, l.acked, l.ackedAt = 0, 0, 0
 	l.heard, l.since = l.clock.now, l.clock.now
-	l.in.begin(l.theirs.Nonce, l.maxMessage, l.o.Deliver)
+	l.in.begin(l.theirs.Nonce, l.maxMessage, &l.o)
 	l.peerConn.begin(l.id, l.theirs.MaxMessageBytes)
 	theirs := l.theirs
 	l.peerConn.linked.Store(&theirs)

@@ -132,22 +132,24 @@ func (p *peerConn) end() {
 
 // incoming is the state of the inbound direction, on the stream that the link has accepted.
 type incoming struct {
-	mu       sync.Mutex // held while messages are delivered, so that none is delivered after end
-	up       bool
-	link     uint64        // the handshake nonce that inbound frames must carry
-	received atomic.Uint64 // number of frames received
-	limit    uint64        // this server's maximum message size, in bytes
-	joining  reassembly
-	deliver  func([]byte) error
+	mu           sync.Mutex // held while messages are delivered, so that none is delivered after end
+	up           bool
+	link         uint64        // the handshake nonce that inbound frames must carry
+	received     atomic.Uint64 // number of frames received
+	limit        uint64        // this server's maximum message size, in bytes
+	joining      reassembly
+	deliver      func([]byte) error
+	afterDeliver func() // may be nil
 }
 
 // begin enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
 // maximum message size.
-func (in *inbound) begin(link, limit uint64, deliver func([]byte) error) {
+func (in *inbound) begin(link, limit uint64, o *Options) {
 	in.peerConn.allowMerge(in.conn)
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.up, in.link, in.limit, in.deliver, in.joining = true, link, limit, deliver, reassembly{}
+	in.up, in.link, in.limit, in.joining = true, link, limit, reassembly{}
+	in.deliver, in.afterDeliver = o.Deliver, o.AfterDeliver
 	in.received.Store(0)
 }
 
@@ -165,6 +167,9 @@ func (in *inbound) onFrame(b []byte) {
 	if !in.up {
 		in.n.counters.StaleFrames.Add(1)
 		return
+	}
+	if in.afterDeliver != nil {
+		defer in.afterDeliver()
 	}
 	kind, link, seq, payload, err := split(b)
 	switch {

@@ -199,6 +199,8 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 		down.shutDown = errors.Is(why, link.ErrGoodbye)
 		tell(down)
 	}
+	var handoff supervise.Handoff // runs an idle role on the goroutine that has read its messages
+	o.AfterDeliver = handoff.Run
 	o.Deliver = func(b []byte) error {
 		m, err := peermsg.UnpackMessage(b)
 		if err != nil {
@@ -217,7 +219,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 		if role := p.direct(losses); notified || role == nil {
 			tell(&messageReceived{id, m})
 		} else {
-			root.Send(role, received(id, m))
+			handoff.Send(root, role, received(id, m))
 		}
 		return nil
 	}
