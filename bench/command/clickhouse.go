@@ -39,7 +39,7 @@ func newClickHouse() *cobra.Command {
 			for _, w := range workloads {
 				o.Workloads = append(o.Workloads, load.Workload(w))
 			}
-			return measure(cmd, &o.Options, f.json, false, func(ctx context.Context) (results, error) {
+			return measure(cmd, &o.Options, f.output, func(ctx context.Context) (results, error) {
 				return load.RunClickHouse(ctx, o)
 			})
 		},

@@ -30,6 +30,7 @@ const long = `Measure servers of the ZooKeeper protocol side by side.
   troupe bench --workloads set --processors 1         servers on one CPU
   troupe bench --workloads set --processors 0.5       with a CPU quota
   troupe bench --workloads set --shapes 50x1 --burst 0.3
+  troupe bench --target troupe,apache --servers 3 --round-trip 20ms --clients-on leader
 
 The command starts the servers, each as a process, with their data in a new
 directory below --dir, which is removed at the end. The targets are:
@@ -56,7 +57,24 @@ type flags struct {
 	workloads, shapes   []string
 	seconds, lead, warm float64
 	burst               float64
-	json                string
+	output
+}
+
+// output holds the flags that say what a benchmark leaves behind.
+type output struct {
+	json string // the file for all results; "" for none
+	keep bool   // do not remove the servers' directory
+}
+
+// bind adds the flags that all benchmarks have, and that --help lists last.
+func (out *output) bind(cmd *cobra.Command, o *runner.Options) {
+	fs := cmd.Flags()
+	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
+	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
+	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
+	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
+	fs.BoolVar(&out.keep, "keep", false, "do not remove the servers' directory, which has their logs")
+	fs.StringVar(&out.json, "json", "", "write all results to this file")
 }
 
 func newFlags(o *load.Options) *flags {
@@ -92,11 +110,9 @@ func (f *flags) bindRun(cmd *cobra.Command, o *load.Options) {
 // bindEnd adds the flags that --help lists last.
 func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 	fs := cmd.Flags()
-	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.IntVar(&o.SlowRequestMillis, "slow", 0, "break down the latency of Troupe's requests that take at least this many milliseconds; 0 disables that")
 	fs.IntVar(&o.GOMAXPROCS, "procs", o.GOMAXPROCS, "GOMAXPROCS of a Troupe server; 0 is all CPUs")
-	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
-	fs.StringVar(&f.json, "json", "", "write all results to this file")
+	f.bind(cmd, &o.Options)
 }
 
 // New is the command "troupe bench". With nil credentials it has no flags for TLS and authentication.
@@ -115,13 +131,16 @@ func New(credentials CredentialFlags) *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
 	fs.IntVar(&o.Servers, "servers", o.Servers, "servers of each target; more than one form an ensemble, over which sessions are spread")
+	fs.DurationVar(&o.RoundTrip, "round-trip", 0, "round-trip time that proxies add between the servers of an ensemble, such as 20ms")
+	fs.StringVar(&o.ClientsOn, "clients-on", "", "connect all sessions to the leader or to the followers; to all servers if empty")
 	fs.StringVar(&o.ExternalServers, "connect", "", "load running servers instead, at host:port,host:port")
 	fs.StringSliceVar(&f.workloads, "workloads", f.workloads, "workloads to measure")
 	fs.StringSliceVar(&f.shapes, "shapes", f.shapes, "shapes to measure: sessions x outstanding requests")
 	bindCredentials(cmd, credentials, &o)
 	f.bindRun(cmd, &o)
 	fs.Float64Var(&f.burst, "burst", 0, "seconds between bursts, in which all sessions send at once; 0 is a steady load")
-	fs.Float64Var(&o.CPUs, "processors", 0, "CPUs that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a CPU quota; 0 is all")
+	fs.Float64Var(&o.CPUs, "processors", 0,
+		"CPUs that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a CPU quota; 0 is all")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "tree size for the memory and startup measurements; 0 skips them")
 	f.bindEnd(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
@@ -151,7 +170,7 @@ func run(cmd *cobra.Command, o load.Options, f *flags) error {
 	if err := f.fill(&o); err != nil {
 		return err
 	}
-	return measure(cmd, &o.Options, f.json, false, func(ctx context.Context) (results, error) {
+	return measure(cmd, &o.Options, f.output, func(ctx context.Context) (results, error) {
 		return load.Run(ctx, o)
 	})
 }
@@ -161,10 +180,10 @@ type results interface {
 	WriteMarkdown(io.Writer) error
 }
 
-// measure calls run with a context that ends on Ctrl-C or SIGTERM, and writes its results as Markdown and, if json
+// measure calls run with a context that ends on Ctrl-C or SIGTERM, and writes its results as Markdown and, if out.json
 // names a file, as JSON. It replaces o.Dir by a new subdirectory for the servers' data, which is removed afterwards
-// unless keep is set. It also sets the binaries and the progress output in o.
-func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run func(context.Context) (results, error)) (err error) {
+// unless out.keep is set. It also sets the binaries and the progress output in o.
+func measure(cmd *cobra.Command, o *runner.Options, out output, run func(context.Context) (results, error)) (err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find the troupe binary: %w", err)
@@ -180,7 +199,7 @@ func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run 
 		return err
 	}
 	defer func() {
-		if keep {
+		if out.keep {
 			_, told := fmt.Fprintln(cmd.ErrOrStderr(), "the servers' files are in", o.Dir)
 			err = errors.Join(err, told)
 			return
@@ -194,8 +213,8 @@ func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run 
 	if err != nil {
 		return err
 	}
-	if json != "" {
-		file, err := os.Create(json)
+	if out.json != "" {
+		file, err := os.Create(out.json)
 		if err != nil {
 			return err
 		}

@@ -34,8 +34,7 @@ func newFailover() *cobra.Command {
 		faults = append(faults, string(f))
 	}
 	var lead, after, away float64
-	var json string
-	var keep bool
+	var out output
 	cmd := &cobra.Command{
 		Use:          "failover",
 		Short:        "Measure outages when servers of an ensemble fail",
@@ -48,7 +47,7 @@ func newFailover() *cobra.Command {
 				o.Faults = append(o.Faults, failover.Fault(f))
 			}
 			o.Warmup, o.LoadAfterFault, o.FollowerDowntime = seconds(lead), seconds(after), seconds(away)
-			return measure(cmd, &o.Options, json, keep, func(ctx context.Context) (results, error) {
+			return measure(cmd, &o.Options, out, func(ctx context.Context) (results, error) {
 				return failover.Run(ctx, o)
 			})
 		},
@@ -65,10 +64,6 @@ func newFailover() *cobra.Command {
 	fs.Float64Var(&lead, "lead", o.Warmup.Seconds(), "seconds of load before a fault")
 	fs.Float64Var(&after, "after", o.LoadAfterFault.Seconds(), "seconds of load after it, at least")
 	fs.Float64Var(&away, "away", o.FollowerDowntime.Seconds(), "restart: seconds between the kill of the follower and its start")
-	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
-	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
-	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
-	fs.BoolVar(&keep, "keep", false, "do not remove the servers' directory, which has their logs")
-	fs.StringVar(&json, "json", "", "write all results to this file")
+	out.bind(cmd, &o.Options)
 	return cmd
 }

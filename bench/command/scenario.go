@@ -24,7 +24,7 @@ below --dir, which is removed at the end. The targets take turns, A B B A. Scena
 // newScenario is the command "troupe bench scenario".
 func newScenario() *cobra.Command {
 	o := scenario.Defaults()
-	var json string
+	var out output
 	cmd := &cobra.Command{
 		Use:          "scenario",
 		Short:        "Measure watchers, sessions, starts, checkpoints and overload",
@@ -32,7 +32,7 @@ func newScenario() *cobra.Command {
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return measure(cmd, &o.Options, json, false, func(ctx context.Context) (results, error) {
+			return measure(cmd, &o.Options, out, func(ctx context.Context) (results, error) {
 				return scenario.Run(ctx, o)
 			})
 		},
@@ -49,7 +49,8 @@ func newScenario() *cobra.Command {
 	fs.StringSliceVar(&o.OverloadKinds, "loads", o.OverloadKinds, "overload: some of "+strings.Join(scenario.OverloadKinds(), ", ")+"; all if empty")
 	fs.IntSliceVar(&o.Znodes, "znodes", o.Znodes, "trees, writes, checkpoints: sizes of the tree, in ascending order")
 	fs.Float64Var(&o.Rate, "rate", o.Rate, "checkpoints, rejoin: writes per second; 0 is half of Apache ZooKeeper's highest rate")
-	fs.DurationVar(&o.Duration, "for", o.Duration, "writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
+	fs.DurationVar(&o.Duration, "for", o.Duration,
+		"writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
 	fs.DurationVar(&o.StableMemoryTimeout, "settle", o.StableMemoryTimeout, "the longest wait for a server's memory to become stable")
 	fs.IntVar(&o.FailoverSessions, "failover-sessions", o.FailoverSessions, "failover: number of sessions")
 	fs.IntVar(&o.FailoverWatches, "failover-watches", o.FailoverWatches, "failover: watches of all sessions together")
@@ -59,11 +60,9 @@ func newScenario() *cobra.Command {
 	fs.IntSliceVar(&o.TreeZnodes, "tree-znodes", o.TreeZnodes, "large-tree: sizes of the tree, in ascending order; a fifth of the znodes have one parent")
 	fs.IntVar(&o.FollowerJoinZnodes, "join-znodes", o.FollowerJoinZnodes, "join: size of the tree")
 	fs.IntVar(&o.FollowerJoinRequestRate, "join-rate", o.FollowerJoinRequestRate, "join: requests per second, half of them writes")
-	fs.BoolVar(&o.OfflineFill, "offline-fill", o.OfflineFill, "large-tree, join: write troupe's data directories instead of sending creates, which is faster")
-	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
-	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
-	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
-	fs.StringVar(&json, "json", "", "write all results to this file")
+	fs.BoolVar(&o.OfflineFill, "offline-fill", o.OfflineFill,
+		"large-tree, join: write troupe's data directories instead of sending creates, which is faster")
+	out.bind(cmd, &o.Options)
 	cmd.AddCommand(newSwarm())
 	return cmd
 }

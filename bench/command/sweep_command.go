@@ -39,7 +39,7 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 			if err := f.fill(&o.LoadOptions); err != nil {
 				return err
 			}
-			return measure(cmd, &o.LoadOptions.Options, f.json, false, func(ctx context.Context) (results, error) {
+			return measure(cmd, &o.LoadOptions.Options, f.output, func(ctx context.Context) (results, error) {
 				return sweep.Run(ctx, o)
 			})
 		},

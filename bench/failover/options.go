@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -49,14 +48,14 @@ type Options struct {
 // Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 20), Servers: 3, Faults: slices.Clone(Faults), Znodes: 10000,
-		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond, LatencyWindow: time.Second, FollowerDowntime: 2 * time.Second,
-		RecoveryTimeout: time.Minute}
+		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond,
+		LatencyWindow: time.Second, FollowerDowntime: 2 * time.Second, RecoveryTimeout: time.Minute}
 }
 
 // check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
-	wrong.CheckRange("servers", o.Servers, 3, 9)
+	wrong.CheckRange("servers", o.Servers, 3, runner.MaxServers)
 	o.Validate(&wrong, Targets)
 	wrong.CheckRange("znodes", o.Znodes, 0, 10_000_000)
 	wrong.CheckRange("sessions", o.Sessions, 1, 1000)
@@ -68,5 +67,5 @@ func (o *Options) check() error {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v and faults of %v", Targets, Faults))
 	}
 	report.CheckNames(&wrong, "fault", o.Faults, Faults, "")
-	return errors.Join(wrong...)
+	return wrong.Err()
 }

@@ -38,24 +38,18 @@ type TargetSamples struct {
 	Samples []Sample `json:"samples"`
 }
 
-// goal is the project's performance goal for a fault: which metric it limits, and its maximum in milliseconds.
-type goal struct {
-	name   string
-	most   float64
-	metric func(*Sample) float64
-}
+func writeOutage(s *Sample) float64 { return s.WriteOutageMillis }
 
-var (
-	gap   = func(s *Sample) float64 { return s.WriteOutageMillis }
-	goals = map[Fault]goal{
-		KillLeader:      {"no write", 150, gap},
-		StopLeader:      {"no write", 100, gap},
-		PauseLeader:     {"no write", 2000, gap},
-		IsolateLeader:   {"no write", 2000, gap},
-		KillFollower:    {"p99 after less before", 50, func(s *Sample) float64 { return s.P99AfterFault - s.P99BeforeFault }},
-		RestartFollower: {"start", 1000, func(s *Sample) float64 { return s.StartupMillis }},
+// headlineMetric returns the result that matters most for a fault, in milliseconds, and its name.
+func headlineMetric(f Fault) (name string, metric func(*Sample) float64) {
+	switch f {
+	case KillFollower:
+		return "p99 after less before", func(s *Sample) float64 { return s.P99AfterFault - s.P99BeforeFault }
+	case RestartFollower:
+		return "start", func(s *Sample) float64 { return s.StartupMillis }
 	}
-)
+	return "no write", writeOutage
+}
 
 // WriteMarkdown writes the report as a table.
 func (r *Report) WriteMarkdown(w io.Writer) error {
@@ -63,7 +57,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\n%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.\n\n",
 		r.Summary(s.JVMHeap), s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
-	b.Header("fault", "target", "figure", "median", "worst", "goal", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
+	b.Header("fault", "target", "figure", "median", "worst", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
 		"writes/s", "lost", "failed", "missed")
 	for _, row := range r.Rows {
 		for i := range row.Targets {
@@ -76,15 +70,15 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 
 // line writes the table's line for one target.
 func (r *FaultResults) line(b *report.Markdown, t *TargetSamples) {
-	g := goals[r.Fault]
-	values, gaps := report.Collect(t.Samples, g.metric), report.Collect(t.Samples, gap)
+	name, headline := headlineMetric(r.Fault)
+	values, gaps := report.Collect(t.Samples, headline), report.Collect(t.Samples, writeOutage)
 	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }
 	var lost, failed int
 	for i := range t.Samples {
 		lost, failed = lost+t.Samples[i].IndeterminateWrites, failed+t.Samples[i].FailedWrites
 	}
-	b.Rowf("%s | %s | %s | %.1f | %.1f | %.0f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
-		g.name, report.Median(values), slices.Max(values), g.most, report.Median(gaps), slices.Max(gaps),
+	b.Rowf("%s | %s | %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
+		name, report.Median(values), slices.Max(values), report.Median(gaps), slices.Max(gaps),
 		typical(func(s *Sample) float64 { return s.BaselineOutageMillis }), typical(func(s *Sample) float64 { return s.P99BeforeFault }),
 		typical(func(s *Sample) float64 { return s.P99AfterFault }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
 		lost, failed, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"troupe/bench/report"
+	"troupe/bench/runner"
 	"troupe/bench/servers"
 )
 
@@ -82,19 +83,21 @@ func (o *Options) rows(ctx context.Context, faults []Fault) (rows []FaultResults
 
 // row measures one fault, alternating between the targets (A B B A).
 func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (FaultResults, error) {
-	row := FaultResults{Fault: fault}
-	for _, t := range targets {
-		row.Targets = append(row.Targets, TargetSamples{Target: t.name})
-	}
-	err := o.AlternateTargets(len(targets), func(round, i int) error {
+	samples, err := runner.Repeat(&o.Options, len(targets), func(round, i int) (Sample, error) {
 		sample, err := o.round(ctx, targets[i], fault)
 		if err != nil {
-			return fmt.Errorf("%s, %s, round %d: %w", fault, targets[i].name, round+1, err)
+			return Sample{}, fmt.Errorf("%s, %s, round %d: %w", fault, targets[i].name, round+1, err)
 		}
-		row.Targets[i].Samples = append(row.Targets[i].Samples, sample)
-		return o.Progressf("%-14s %-7s %2d  %s", fault, targets[i].name, round+1, sample)
+		return sample, o.Progressf("%-14s %-7s %2d  %s", fault, targets[i].name, round+1, sample)
 	})
-	return row, err
+	if err != nil {
+		return FaultResults{}, err
+	}
+	row := FaultResults{Fault: fault}
+	for i, t := range targets {
+		row.Targets = append(row.Targets, TargetSamples{Target: t.name, Samples: samples[i]})
+	}
+	return row, nil
 }
 
 // round injects one fault into a target under load, and repairs it.

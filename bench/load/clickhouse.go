@@ -30,10 +30,10 @@ func ClickHouseDefaults() Options {
 	return o
 }
 
-// ClickHouseReport is a Report with a table layout for ClickHouseWorkloads's workloads.
+// ClickHouseReport is a Report with a table layout for ClickHouseWorkloads.
 type ClickHouseReport struct{ *Report }
 
-// RunClickHouse is like Run, for ClickHouseWorkloads Keeper's workloads. The variable ClickHouseWorkloads lists them.
+// RunClickHouse is like Run, for ClickHouseWorkloads.
 func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	var wrong report.OptionErrors
 	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
@@ -49,7 +49,7 @@ func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	return ClickHouseReport{r}, err
 }
 
-// measureClickHouse performs one run of a ClickHouseWorkloads workload, and counts errors instead of stopping at the first. Each
+// measureClickHouse performs one run of one of ClickHouseWorkloads, and counts errors instead of stopping at the first. Each
 // run of a Keeper stress test workload gets a fresh tree.
 func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 	play := func(script func(int) loadgen.RequestSource) (Sample, error) {

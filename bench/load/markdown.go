@@ -1,7 +1,6 @@
 package load
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -30,8 +29,8 @@ func (r *Report) heading(b *report.Markdown) {
 // Describe explains how the results were measured, for the text above the tables.
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %.0f s of warming up; "+
-		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s",
-		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.skew(), s.loop(), s.cores(), s.security())
+		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s%s",
+		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.skew(), s.loop(), s.cores(), s.security(), s.placement())
 }
 
 func (s *Settings) skew() string {
@@ -69,6 +68,17 @@ func (s *Settings) security() string {
 	return " Clients use TLS 1.3 with a client certificate; keys are 2048-bit RSA."
 }
 
+func (s *Settings) placement() string {
+	text := ""
+	if s.RoundTripMillis > 0 {
+		text = fmt.Sprintf(" Proxies add a round trip of %v ms between the servers.", s.RoundTripMillis)
+	}
+	if s.ClientsOn != "" {
+		text += fmt.Sprintf(" All sessions are on the %s.", s.ClientsOn)
+	}
+	return text
+}
+
 // summary writes a table that compares the targets' throughput, with a line for each workload and concurrency.
 func (r *Report) summary(b *report.Markdown) {
 	if len(r.Rows) == 0 {
@@ -78,7 +88,7 @@ func (r *Report) summary(b *report.Markdown) {
 	for _, t := range r.Rows[0].Targets {
 		columns = append(columns, t.Target+" ops/s")
 	}
-	columns = append(columns, "troupe/apache", "of the ceiling", "met")
+	columns = append(columns, "troupe/apache", "of the ceiling")
 	b.Header(columns...)
 	for i := range r.Rows {
 		row := &r.Rows[i]
@@ -86,11 +96,7 @@ func (r *Report) summary(b *report.Markdown) {
 		for _, t := range row.Targets {
 			cells = append(cells, fmt.Sprintf("%.0f", t.Median.OpsPerSecond))
 		}
-		verdict := row.GoalVerdict(r.Settings.Servers)
-		if r.Settings.Rate > 0 || r.Settings.BurstSeconds > 0 {
-			verdict = "" // throughput goals do not apply when an option fixes the request rate
-		}
-		cells = append(cells, report.FormatRatio(row.ThroughputRatio(Troupe, Apache)), report.FormatPercent(row.ThroughputRatio(Troupe, NoOpBaseline)), cmp.Or(verdict, "-"))
+		cells = append(cells, report.FormatRatio(row.ThroughputRatio(Troupe, Apache)), report.FormatPercent(row.ThroughputRatio(Troupe, NoOpBaseline)))
 		b.Row(cells...)
 	}
 	b.WriteByte('\n')

@@ -22,6 +22,10 @@ type Options struct {
 	// Servers is the number of servers per target: 1 for standalone, more for an ensemble, over which the sessions are
 	// spread.
 	Servers int
+	// RoundTrip is the round-trip time that proxies add between any two servers of an ensemble; 0 uses no proxies.
+	RoundTrip time.Duration
+	// ClientsOn is OnLeader or OnFollowers; if it is empty, the sessions are spread over all servers.
+	ClientsOn string
 	// ExternalServers lists running servers, as host:port,host:port, to benchmark instead of Targets.
 	ExternalServers string
 	// ClientOptions has the TLS settings and credentials for the servers in ExternalServers.
@@ -68,7 +72,7 @@ const (
 // check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
-	wrong.CheckRange("servers", o.Servers, 1, 9)
+	wrong.CheckRange("servers", o.Servers, 1, runner.MaxServers)
 	o.Validate(&wrong, append(slices.Clone(Targets), Etcd))
 	wrong.CheckRange("value", o.ValueBytes, 0, maxValue)
 	wrong.CheckRange("keys", o.Keys, 1, maxKeys)
@@ -97,11 +101,12 @@ func (o *Options) check() error {
 	if o.TLS && (o.ExternalServers != "" || slices.Contains(o.Targets, NoOpBaseline)) {
 		wrong = append(wrong, fmt.Errorf("TLS is for the targets %s and %s that are started here", Troupe, Apache))
 	}
+	wrong = append(wrong, o.checkPlacement())
 	if slices.Contains(o.Targets, Etcd) {
 		wrong = append(wrong, o.checkEtcd())
 	}
 	if o.ExternalServers == "" && len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))
 	}
-	return errors.Join(wrong...)
+	return wrong.Err()
 }

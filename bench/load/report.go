@@ -32,12 +32,17 @@ type Settings struct {
 	JVMHeap                   string  `json:"heap"`
 	GOMAXPROCS                int     `json:"procs"` // cores that a troupe server uses; 0 is all
 	TLS                       bool    `json:"tls,omitempty"`
+	RoundTripMillis           float64 `json:"roundTripMillis,omitempty"` // added between the servers
+	ClientsOn                 string  `json:"clientsOn,omitempty"`       // see Options.ClientsOn
 }
 
 func settings(o *Options) Settings {
-	return Settings{Servers: o.Servers, ZipfExponent: o.ZipfExponent, Rate: o.Rate, Rounds: o.Rounds, Seconds: o.Duration.Seconds(), WarmupSeconds: o.Warmup.Seconds(),
-		InitialWarmupSeconds: o.InitialWarmup.Seconds(), ValueBytes: o.ValueBytes, Keys: o.Keys, JVMHeap: o.JVMHeap, GOMAXPROCS: o.GOMAXPROCS, TLS: o.TLS,
-		BurstSeconds: o.BurstInterval.Seconds(), CPUs: o.CPUs, ClickHouseProductionScale: o.ClickHouseProductionScale}
+	return Settings{
+		Servers: o.Servers, Rounds: o.Rounds, JVMHeap: o.JVMHeap, GOMAXPROCS: o.GOMAXPROCS, CPUs: o.CPUs, TLS: o.TLS,
+		Seconds: o.Duration.Seconds(), WarmupSeconds: o.Warmup.Seconds(), InitialWarmupSeconds: o.InitialWarmup.Seconds(),
+		ValueBytes: o.ValueBytes, Keys: o.Keys, ZipfExponent: o.ZipfExponent, Rate: o.Rate, BurstSeconds: o.BurstInterval.Seconds(),
+		ClickHouseProductionScale: o.ClickHouseProductionScale, RoundTripMillis: report.Millis(o.RoundTrip), ClientsOn: o.ClientsOn,
+	}
 }
 
 // WorkloadResults holds the results of one workload at one concurrency, for every target.

@@ -24,29 +24,13 @@ func rowOf(rates map[string][]float64) WorkloadResults {
 	return row
 }
 
-func TestRow_ThroughputGoalIsRelativeToApacheOrNoOpBaseline(t *testing.T) {
-	for name, c := range map[string]struct {
-		rates   map[string][]float64
-		servers int
-		ratio   float64
-		verdict string
-	}{
-		"meets the aim":                {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, NoOpBaseline: {500}}, 1, 1.5, "1.5 times Apache's"},
-		"misses that of three servers": {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, NoOpBaseline: {500}}, 3, 1.5, "no, wants 2 times Apache's"},
-		"slower, but near the ceiling": {map[string][]float64{Troupe: {60}, Apache: {80}, NoOpBaseline: {90, 110}}, 1, 0.75, "60 % of the ceiling"},
-		"slower":                       {map[string][]float64{Troupe: {59}, Apache: {80}, NoOpBaseline: {100}}, 1, 0.7375, "no, wants 1.5 times Apache's"},
-		"without a ceiling":            {map[string][]float64{Troupe: {158}, Apache: {79, 79, 1e9, 0}}, 5, 2, "2 times Apache's"},
-		"alone":                        {map[string][]float64{Troupe: {79}}, 1, 0, ""},
-	} {
-		row := rowOf(c.rates)
-		if ratio, verdict := row.ThroughputRatio(Troupe, Apache), row.GoalVerdict(c.servers); ratio != c.ratio || verdict != c.verdict {
-			t.Errorf("%s: got %v, %q; want the ratio and verdict of the test case", name, ratio, verdict)
-		}
+func TestRow_ThroughputRatioComparesMedians(t *testing.T) {
+	row := rowOf(map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}})
+	if got := row.ThroughputRatio(Troupe, Apache); got != 1.5 {
+		t.Errorf("ratio to Apache = %v, want 1.5", got)
 	}
-	row := rowOf(map[string][]float64{Troupe: {100}, Apache: {99}})
-	row.Workload = Exists
-	if verdict := row.GoalVerdict(1); verdict != "1 times Apache's" {
-		t.Errorf("verdict for a workload without its own goal = %s, want 1 times Apache's", verdict)
+	if got := row.ThroughputRatio(Troupe, NoOpBaseline); got != 0 {
+		t.Errorf("ratio to a target that was not measured = %v, want 0", got)
 	}
 }
 
@@ -67,7 +51,7 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 	}
 	lines := strings.Split(b.String(), "\n")
 	for _, want := range []string{
-		"| set, 1 synchronous client | 150 | 100 | 200 | 1.50 | 75 % | 1.5 times Apache's |",
+		"| set, 1 synchronous client | 150 | 100 | 200 | 1.50 | 75 % |",
 		"| resident, 1000 znodes of 100 B | 1.5 MiB, 500 B per znode, 380 beyond data and path |",
 		"| start, empty | 2 ms |",
 	} {

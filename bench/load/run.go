@@ -10,6 +10,7 @@ import (
 	"troupe/bench/load/etcd"
 	"troupe/bench/loadgen"
 	"troupe/bench/report"
+	"troupe/bench/runner"
 )
 
 // Run measures the throughput, latency, memory and startup time that the options select. All servers that it started
@@ -171,41 +172,39 @@ func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape 
 			}
 		}
 	}
-	row := WorkloadResults{Workload: w, Concurrency: shape}
-	for _, t := range targets {
-		row.Targets = append(row.Targets, TargetSamples{Target: t.name})
-	}
-	err := o.AlternateTargets(len(targets), func(_, i int) error {
-		t := targets[i]
+	samples, err := runner.Repeat(&o.Options, len(targets), func(_, i int) (Sample, error) {
 		if err := awaitIdle(ctx, targets, 100*time.Millisecond, o.IdleWaitTimeout); err != nil {
-			return err
+			return Sample{}, err
 		}
-		sample, err := t.measure(ctx, run{w, shape, rate, o.BurstInterval, o.Warmup, o.Duration})
-		if err != nil {
-			return fmt.Errorf("%s, %s, %s: %w", w, shape, t.name, t.explain(err))
-		}
-		if o.SlowRequestMillis > 0 {
-			if sample.SlowRequestStats, err = t.slowRequests(); err != nil {
-				return err
-			}
-		}
-		row.Targets[i].Samples = append(row.Targets[i].Samples, sample)
-		if err := o.Progressf("%-6s %-28s %-9s %9.0f/s  p50 %7.0f us  p99 %7.0f us  p99.9 %7.0f us  longest %7.0f us  server %6.1f us/op",
-			w, shape, t.name, sample.OpsPerSecond, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU); err != nil {
-			return err
-		}
-		if s := sample.SlowRequestStats; s != nil {
-			if err := o.Progressf("       %s", s); err != nil {
-				return err
-			}
-		}
-		return nil
+		return o.sample(ctx, targets[i], run{w, shape, rate, o.BurstInterval, o.Warmup, o.Duration})
 	})
 	if err != nil {
-		return row, err
+		return WorkloadResults{}, err
 	}
-	for i := range row.Targets {
+	row := WorkloadResults{Workload: w, Concurrency: shape}
+	for i, t := range targets {
+		row.Targets = append(row.Targets, TargetSamples{Target: t.name, Samples: samples[i]})
 		row.Targets[i].summarize()
 	}
 	return row, nil
+}
+
+// sample measures one run on one target, and prints it as progress.
+func (o *Options) sample(ctx context.Context, t *target, r run) (Sample, error) {
+	sample, err := t.measure(ctx, r)
+	if err != nil {
+		return Sample{}, fmt.Errorf("%s, %s, %s: %w", r.Workload, r.Concurrency, t.name, t.explain(err))
+	}
+	if o.SlowRequestMillis > 0 {
+		sample.SlowRequestStats, err = t.slowRequests()
+		if err != nil {
+			return Sample{}, err
+		}
+	}
+	err = o.Progressf("%-6s %-28s %-9s %9.0f/s  p50 %7.0f us  p99 %7.0f us  p99.9 %7.0f us  longest %7.0f us  server %6.1f us/op",
+		r.Workload, r.Concurrency, t.name, sample.OpsPerSecond, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU)
+	if err == nil && sample.SlowRequestStats != nil {
+		err = o.Progressf("       %s", sample.SlowRequestStats)
+	}
+	return sample, err
 }

@@ -262,3 +262,28 @@ func TestRun_UnreachableServerIsNamedInTheError(t *testing.T) {
 		t.Fatalf("got %v; want an error that names the unreachable address", err)
 	}
 }
+
+// TestRun_AddsTheRoundTripBetweenServers checks only a lower bound on the latency, which no load on the machine can break.
+func TestRun_AddsTheRoundTripBetweenServers(t *testing.T) {
+	t.Parallel()
+	o := brief(t, load.Troupe)
+	o.Binary, o.Servers, o.Rounds, o.Keys = servertest.TroupeBinary(t), 3, 1, 1
+	o.Workloads, o.ConcurrencyLevels = []load.Workload{load.Set}, []load.Concurrency{{1, 1}}
+	o.RoundTrip, o.ClientsOn = 10*time.Millisecond, load.OnLeader
+	var result load.Sample
+	for o.Duration = 250 * time.Millisecond; result.Ops == 0; o.Duration *= 4 { // a stalled machine may complete no write
+		o.Dir = t.TempDir()
+		r, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result = r.Rows[0].Targets[0].Median
+	}
+	if got := result.P50; got < 0.99*report.Micros(o.RoundTrip) {
+		t.Errorf("median latency = %v µs, want at least the round trip of %v", got, o.RoundTrip)
+	}
+	o.Servers = 1
+	if _, err := load.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "--servers 3") {
+		t.Errorf("error for a standalone server = %v, want advice to use an ensemble", err)
+	}
+}

@@ -67,13 +67,16 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 		}
 		t.client.TLS = client.SameTLS(settings)
 	}
-	e, err := servers.StartServers(ctx, spec, o.Servers)
+	t.servers, t.stop, err = o.startServers(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
-	t.stop, t.servers, t.dir = e.Kill, e.Servers, e.Servers[0].Dir
-	for _, s := range e.Servers {
+	t.dir = t.servers[0].Dir
+	for _, s := range t.servers {
 		t.addrs, t.pids = append(t.addrs, s.Addr), append(t.pids, s.Pid())
+	}
+	if err := t.placeClients(ctx, o.ClientsOn); err != nil {
+		return nil, errors.Join(err, t.stop())
 	}
 	return t, nil
 }
@@ -95,7 +98,7 @@ func (o *Options) spec(name, dir string) servers.ServerSpec {
 }
 
 // StartNoOpServer starts the no-op baseline for an ensemble of the given size, and returns its client address. self is
-// the binary to run, as in Options.HelperBinary. The last argument is the data size of each read reply, in bytes.
+// the binary to run, as in Options.ChildProcessBinary. The last argument is the data size of each read reply, in bytes.
 func StartNoOpServer(dir, self string, size, valueBytes int) (addr string, stop func() error, err error) {
 	t, err := startNoOpTarget(dir, &Options{Options: runner.Options{ChildProcessBinary: self}, Servers: size, ValueBytes: valueBytes})
 	if err != nil {

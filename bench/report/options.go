@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -15,6 +16,21 @@ func (w *OptionErrors) CheckRange(what string, n, low, high int) {
 		*w = append(*w, fmt.Errorf("%s is %d, want %d to %d", what, n, low, high))
 	}
 }
+
+// CheckList adds an error if values is empty, and for each value that is repeated or not within the bounds.
+func (w *OptionErrors) CheckList(what string, values []int, low, high int) {
+	if len(values) == 0 {
+		*w = append(*w, fmt.Errorf("no %s", what))
+	}
+	for i, v := range values {
+		if v < low || v > high || slices.Contains(values[:i], v) {
+			*w = append(*w, fmt.Errorf("%s: %d: want %d to %d, each once", what, v, low, high))
+		}
+	}
+}
+
+// Err returns all errors as one, or nil if there are none.
+func (w OptionErrors) Err() error { return errors.Join(w...) }
 
 // CheckNames adds an error for each name that is unknown or repeated. The last argument is appended to each message.
 func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, hint string) {

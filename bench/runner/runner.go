@@ -12,6 +12,9 @@ import (
 	"troupe/bench/servers"
 )
 
+// MaxServers is the size of the largest ensemble that a benchmark starts.
+const MaxServers = 9
+
 // Options are the options that all benchmarks have.
 type Options struct {
 	Targets            []string  // the server implementations to benchmark, in the order of the first repetition
@@ -79,6 +82,20 @@ func (o *Options) AlternateTargets(n int, measure func(round, target int) error)
 		}
 	}
 	return nil
+}
+
+// Repeat calls measure for each of n targets in each round, like AlternateTargets, and returns each target's samples.
+func Repeat[Sample any](o *Options, n int, measure func(round, target int) (Sample, error)) ([][]Sample, error) {
+	samples := make([][]Sample, n)
+	err := o.AlternateTargets(n, func(round, target int) error {
+		sample, err := measure(round, target)
+		samples[target] = append(samples[target], sample)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return samples, nil
 }
 
 // Progressf writes a progress line.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"troupe/bench/load"
@@ -38,7 +37,7 @@ type LargeScaleSizes struct {
 	SessionTimeout                    time.Duration
 }
 
-// defaultSizes returns the sizes for which the project's scalability targets are defined.
+// defaultSizes returns the sizes with which the published results are measured.
 func defaultSizes() LargeScaleSizes {
 	return LargeScaleSizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, ConnectStormSessions: 50_000, Watches: []int{5_000_000, 20_000_000, 50_000_000},
 		TreeZnodes: []int{5_000_000, 50_000_000}, FollowerJoinZnodes: 10_000_000, FollowerJoinRequestRate: 2000, SessionTimeout: 30 * time.Second}
@@ -64,7 +63,7 @@ func (s *LargeScaleSizes) check(wrong *report.OptionErrors) {
 	}
 }
 
-// Name suffixes of the results that have a performance target in sizeTargets.
+// Name suffixes of results.
 const (
 	allBack       = "until all are back with their watches"
 	expired       = "expired"
@@ -76,20 +75,6 @@ const (
 	ofSmallTree   = "against a small tree"
 	ofBefore      = "p99 against before"
 )
-
-var sizeTargets = map[string]float64{allBack: 10, expired: 0, eventsLost: 0, allServed: 20, establishedAt: 50, beyondPath: 100,
-	restarted: 60, ofSmallTree: 1.3, ofBefore: 2}
-
-// sizeTarget returns the upper limit that the performance goals set for this result of a large-scale scenario, and
-// reports whether there is such a limit.
-func (r *MetricResults) sizeTarget() (most float64, is bool) {
-	for suffix, most := range sizeTargets {
-		if isSizeScenario(r.Scenario) && strings.HasSuffix(r.Name, suffix) {
-			return most, true
-		}
-	}
-	return 0, false
-}
 
 // cpuMeter measures the CPU time of some processes since its creation.
 type cpuMeter struct {

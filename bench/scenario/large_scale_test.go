@@ -34,12 +34,12 @@ func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(r.Rows) != wantRows || !slices.ContainsFunc(r.Rows, func(row MetricResults) bool { return row.goalCell() != "-" }) {
-				t.Errorf("got the rows %+v; want %d, some with a target", r.Rows, wantRows)
+			if len(r.Rows) != wantRows {
+				t.Errorf("got the rows %+v; want %d", r.Rows, wantRows)
 			}
 			for _, row := range r.Rows {
 				got := row.ValuesByTarget["troupe"][0]
-				if target, is := row.sizeTarget(); is && target == 0 && got != 0 {
+				if (strings.HasSuffix(row.Name, expired) || strings.HasSuffix(row.Name, eventsLost)) && got != 0 {
 					t.Errorf("%s = %v, want 0", row.Name, got)
 				}
 				if strings.HasSuffix(row.Name, "reconnects") && got == 0 {

@@ -30,13 +30,13 @@ type Options struct {
 	Rate                float64       // writes per second in "checkpoints" and "rejoin"; 0 selects half of Apache ZooKeeper's maximum
 	Duration            time.Duration // length of a measurement; the scenario "overload" measures four times as long
 	StableMemoryTimeout time.Duration // the longest wait for stable memory
-
 }
 
 // Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 5), LargeScaleSizes: defaultSizes(), EnsembleSize: 1,
-		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, Duration: 20 * time.Second, StableMemoryTimeout: 20 * time.Second}
+		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000},
+		Duration: 20 * time.Second, StableMemoryTimeout: 20 * time.Second}
 }
 
 // check validates the options.
@@ -57,10 +57,12 @@ func (o *Options) check() error {
 		}
 	}
 	if o.Rate < 0 || o.Duration <= 0 || o.StableMemoryTimeout < 0 {
-		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number", o.Rate, o.Duration, o.StableMemoryTimeout))
+		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number",
+			o.Rate, o.Duration, o.StableMemoryTimeout))
 	}
 	if o.paced() && o.Rate == 0 && !slices.Contains(o.Targets, load.Apache) {
-		wrong = append(wrong, errors.New("checkpoints and rejoin need a rate: set one, or measure Apache ZooKeeper too, half of whose highest rate is then used"))
+		wrong = append(wrong, errors.New("checkpoints and rejoin need a rate: "+
+			"set one, or measure Apache ZooKeeper too, half of whose highest rate is then used"))
 	}
 	if slices.Equal(o.Targets, []string{load.NoOpBaseline}) && !slices.ContainsFunc(o.Scenarios, ceilingTakesPart) {
 		wrong = append(wrong, errors.New("the ceiling takes part in none of these scenarios"))
@@ -69,8 +71,9 @@ func (o *Options) check() error {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v", Targets))
 	}
 	report.CheckNames(&wrong, "load", o.OverloadKinds, OverloadKinds(), "")
-	report.CheckNames(&wrong, "scenario", o.Scenarios, namesFor(o.EnsembleSize, slices.Concat(Scenarios, sizeScenarios)), fmt.Sprintf(", for %d servers", o.EnsembleSize))
-	return errors.Join(wrong...)
+	known := namesFor(o.EnsembleSize, slices.Concat(Scenarios, sizeScenarios))
+	report.CheckNames(&wrong, "scenario", o.Scenarios, known, fmt.Sprintf(", for %d servers", o.EnsembleSize))
+	return wrong.Err()
 }
 
 func ceilingTakesPart(name string) bool {

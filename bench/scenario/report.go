@@ -70,11 +70,11 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	}
 	fmt.Fprintf(&b, "%s\n\nMedian (lowest to highest) of %d interleaved runs, each on servers just started; %s.\n\n",
 		r.Summary(r.JVMHeap), r.Rounds, servers)
-	b.Header("scenario", "figure", "troupe", "apache", "ceiling", "troupe/apache", "of the ceiling", "wanted")
+	b.Header("scenario", "figure", "troupe", "apache", "ceiling", "troupe/apache", "of the ceiling")
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		b.Row(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
-			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.share()), row.goalCell())
+			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.share()))
 	}
 	_, err := b.WriteTo(w)
 	return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/bench/runner"
 	"troupe/bench/servers"
 )
 
@@ -25,13 +26,13 @@ var Scenarios = []Scenario{
 	{"sessions", "many sessions at once: the time to connect, their memory, and how many are lost while idle", 1, maxServers, false, false, sessions},
 	{"locks", "how soon a lock goes from one client to the next", 1, maxServers, false, false, locks},
 	{"trees", "memory, and the time of a start, by the size of the tree", 1, 1, false, false, trees},
-	{"writes", "processor time of a write, and the garbage collector's share, by the size of the tree", 1, 1, false, true, writes},
+	{"writes", "CPU time of a write, and the garbage collector's share, by the size of the tree", 1, 1, false, true, writes},
 	{"checkpoints", "latency of writes at a fixed rate while a large tree is written to disk", 1, maxServers, false, false, checkpoints},
 	{"overload", "latency of a quiet client beside greedy ones, and the shares of two saturating clients", 1, maxServers, false, false, overload},
 	{"rejoin", "how soon a restarted follower serves again under load", 3, maxServers, false, false, rejoin},
 }
 
-const maxServers = 9 // the largest supported ensemble
+const maxServers = runner.MaxServers
 
 // find returns the scenario with a name; false if there is none.
 func find(name string) (Scenario, bool) {

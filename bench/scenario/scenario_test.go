@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(servertest.Run(m))
 }
 
-func TestRow_ReportsWhetherMedianMeetsPerformanceTarget(t *testing.T) {
+func TestReport_ComparesMediansWithApache(t *testing.T) {
 	r := &Report{EnsembleSize: 1}
 	for _, v := range []float64{30, 10, 20} {
 		r.add("fan-out", "troupe", []Result{{"last of 1000 told", "ms", v}})
@@ -26,27 +26,10 @@ func TestRow_ReportsWhetherMedianMeetsPerformanceTarget(t *testing.T) {
 	if len(r.Rows) != 2 || math.Abs(r.Rows[0].RatioToApache()-0.25) > 1e-9 || r.Rows[1].RatioToApache() != 0 {
 		t.Fatalf("got %+v; want two rows with ratios 0.25 and 0", r.Rows)
 	}
-	for scale, want := range map[float64]string{1: "<= 0.33: met", 10: "<= 0.33: not met"} {
-		row := MetricResults{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {10 * scale}, "apache": {40}}}
-		if row.goalCell() != want {
-			t.Errorf("%q, not %q", row.goalCell(), want)
-		}
-	}
-	for ceiling, want := range map[float64]string{10: "<= 1.25 x the ceiling: not met (2.00)", 16: "<= 1.25 x the ceiling: met (1.25)"} {
-		row := MetricResults{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {20}, "apache": {40}, "ceiling": {ceiling}}}
-		if row.goalCell() != want {
-			t.Errorf("%q, not %q", row.goalCell(), want)
-		}
-	}
-	if aim, is := (&MetricResults{Scenario: "checkpoints", Name: "1000000 znodes, 9 sets/s: p99.9"}).goal(); !is || aim != 0.2 {
-		t.Errorf("aim %v, %v; want 0.2", aim, is)
-	}
-	if w := r.Rows[1].goalCell(); w != "-" {
-		t.Errorf("wanted: %q", w)
-	}
 	var b bytes.Buffer
-	if err := r.WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), "| fan-out | last of 1000 told, ms | 20.0 (10.0 to 30.0) | 80.0 (40.0 to 120) | - | 0.25 | - | <= 0.33: met |") {
-		t.Errorf("%v: got %s; want a fan-out row that meets its target", err, &b)
+	const want = "| fan-out | last of 1000 told, ms | 20.0 (10.0 to 30.0) | 80.0 (40.0 to 120) | - | 0.25 | - |\n"
+	if err := r.WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), want) {
+		t.Errorf("%v: got %s; want the row %s", err, &b, want)
 	}
 }
 

@@ -2,11 +2,11 @@ package sweep
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 
 	"troupe/bench/load"
+	"troupe/bench/report"
+	"troupe/bench/runner"
 )
 
 // Options configure a sweep: a throughput benchmark that is repeated for several ensemble sizes and read percentages.
@@ -29,27 +29,15 @@ func Defaults() Options {
 	return o
 }
 
-const maxServers = 9
-
 // check validates the options, except for those that package load validates.
 func (o *Options) check() error {
-	var wrong []error
-	list := func(what string, values []int, low, high int) {
-		if len(values) == 0 {
-			wrong = append(wrong, fmt.Errorf("no %s", what))
-		}
-		for i, v := range values {
-			if v < low || v > high || slices.Contains(values[:i], v) {
-				wrong = append(wrong, fmt.Errorf("%s: %d: want %d to %d, each once", what, v, low, high))
-			}
-		}
-	}
-	list("servers", o.EnsembleSizes, 1, maxServers)
-	list("reads", o.ReadPercents, 0, 100)
+	var wrong report.OptionErrors
+	wrong.CheckList("servers", o.EnsembleSizes, 1, runner.MaxServers)
+	wrong.CheckList("reads", o.ReadPercents, 0, 100)
 	if len(o.LoadOptions.ConcurrencyLevels) != 1 {
 		wrong = append(wrong, errors.New("a sweep has one shape"))
 	}
-	return errors.Join(wrong...)
+	return wrong.Err()
 }
 
 // size returns the options of the load benchmark for one ensemble size.

@@ -3,6 +3,7 @@ package mesh
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
@@ -19,6 +20,8 @@ type Spec struct {
 	// if LAN is not nil, over that network, where server.N is host N. Ensemble.Kill closes the LAN.
 	Partitionable bool
 	LAN           *lan.LAN
+	// RoundTrip is the round-trip time that the proxies add between any two servers.
+	RoundTrip time.Duration
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
 	// empty.
 	ProxySourceAddr string

@@ -23,7 +23,7 @@ func (e *Ensemble) connect() error {
 				if from == to {
 					continue
 				}
-				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from])
+				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], e.spec.RoundTrip/2)
 				if err != nil {
 					return err
 				}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"time"
 )
 
 // link is a proxy for the connections from one server to another.
@@ -11,17 +12,18 @@ type link struct {
 	listener      net.Listener
 	target        string // address of the other server
 	dialer        net.Dialer
-	forward, back *gate // block the traffic to and from the target during a partition
+	forward, back *gate         // block the traffic to and from the target during a partition
+	delay         time.Duration // one-way delay of the data
 	quit          chan struct{}
 	work          sync.WaitGroup
 }
 
-func newLink(target, from string, forward, back *gate) (*link, error) {
+func newLink(target, from string, forward, back *gate, delay time.Duration) (*link, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("link to %s: %w", target, err)
 	}
-	l := &link{listener: listener, target: target, forward: forward, back: back, quit: make(chan struct{})}
+	l := &link{listener: listener, target: target, forward: forward, back: back, delay: delay, quit: make(chan struct{})}
 	if from != "" {
 		l.dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
@@ -73,8 +75,12 @@ func (l *link) carry(near *net.TCPConn) {
 		}
 	})
 	var both sync.WaitGroup
-	both.Go(func() { l.pump(far, near, l.forward) })
-	both.Go(func() { l.pump(near, far, l.back) })
+	pump := l.pump
+	if l.delay > 0 {
+		pump = l.pumpDelayed
+	}
+	both.Go(func() { pump(far, near, l.forward) })
+	both.Go(func() { pump(near, far, l.back) })
 	both.Wait()
 }
 

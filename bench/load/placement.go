@@ -1,0 +1,71 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"troupe/bench/servers"
+	"troupe/bench/servers/mesh"
+)
+
+// The values of Options.ClientsOn.
+const (
+	OnLeader    = "leader"
+	OnFollowers = "followers"
+)
+
+const maxRoundTrip = 500 * time.Millisecond
+
+// checkPlacement validates the options that say where the servers and the clients are.
+func (o *Options) checkPlacement() error {
+	switch {
+	case o.RoundTrip < 0 || o.RoundTrip > maxRoundTrip:
+		return fmt.Errorf("round-trip is %v, want 0 to %v", o.RoundTrip, maxRoundTrip)
+	case o.ClientsOn != "" && o.ClientsOn != OnLeader && o.ClientsOn != OnFollowers:
+		return fmt.Errorf("clients-on is %q, want %s or %s", o.ClientsOn, OnLeader, OnFollowers)
+	case o.RoundTrip == 0 && o.ClientsOn == "":
+		return nil
+	case o.Servers < 2 || o.ExternalServers != "" || slices.Contains(o.Targets, NoOpBaseline) || slices.Contains(o.Targets, Etcd):
+		return fmt.Errorf("round-trip and clients-on are for ensembles that are started here: use --servers 3 --target %s,%s", Troupe, Apache)
+	}
+	return nil
+}
+
+// startServers starts a target's servers, and returns them with the function that ends them.
+func (o *Options) startServers(ctx context.Context, spec servers.ServerSpec) ([]*servers.Server, func() error, error) {
+	if o.RoundTrip == 0 {
+		e, err := servers.StartServers(ctx, spec, o.Servers)
+		if err != nil {
+			return nil, nil, err
+		}
+		return e.Servers, e.Kill, nil
+	}
+	e, err := mesh.New(mesh.Spec{EnsembleSpec: spec.Ensemble(o.Servers), Partitionable: true, RoundTrip: o.RoundTrip})
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := e.Start(ctx); err != nil {
+		return nil, nil, errors.Join(err, e.Kill())
+	}
+	return e.Servers, e.Kill, nil
+}
+
+// placeClients restricts the addresses that sessions use to the leader, or to the followers.
+func (t *target) placeClients(ctx context.Context, on string) error {
+	if on == "" {
+		return nil
+	}
+	leader := t.leaderIndex(ctx)
+	switch {
+	case leader < 0:
+		return errors.New("the ensemble has no leader")
+	case on == OnLeader:
+		t.addrs = t.addrs[leader : leader+1]
+	default:
+		t.addrs = slices.Delete(t.addrs, leader, leader+1)
+	}
+	return nil
+}
