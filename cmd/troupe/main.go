@@ -126,7 +126,7 @@ func newRoot() *cobra.Command {
 	addGroup(root, "Coordinate programs:", recipes.Commands()...)
 	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
 	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRepair(), newTakeover(), newMigrate())
-	addGroup(root, "Diagnose:", newTop(), newSessions(), newLogLevel(), newDebug())
+	addGroup(root, "Diagnose:", newEvents(), newTop(), newSessions(), newLogLevel(), newDebug())
 	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)), chaos.New())
 	addGroup(root, groupOther, newDigest(), newVersion(), newMan())
 	root.AddCommand(newPages()...)

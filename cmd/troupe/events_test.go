@@ -1,0 +1,89 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/wait"
+	"troupe/actors/admin/events"
+	"troupe/bench/servers"
+	"troupe/wire"
+)
+
+func TestEvents_TellWhyTheLeaderChangedEvenAfterARestart(t *testing.T) {
+	t.Parallel()
+	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})
+	expect(t, 0, "warn", "log-level", configOf(e.Servers[0]), "--set", "warn", "--member", "1") // events do not depend on the log level
+	awaitEvent := func(what string, matches func(events.Event) bool) {
+		t.Helper()
+		wait.Until(t, what, func() bool {
+			return slices.ContainsFunc(commandJSON[eventsResult](t, 0, "events", configOf(e.Servers[0])).Events, matches)
+		})
+	}
+	leadFrom := func(id string) {
+		t.Helper()
+		wait.Until(t, "server "+id+" leads", func() bool {
+			status, _, _ := command(t, "ensemble", "transfer-leadership", configOf(e.Servers[1]), "--to", id)
+			return status == 0
+		})
+	}
+	leadFrom("2")
+	leadFrom("3")
+	awaitEvent("the transfer is an operator's", func(v events.Event) bool {
+		return v.Server == 3 && v.PreviousLeader == 2 && v.Cause == events.CauseOperator
+	})
+
+	if err := e.Servers[2].Kill(); err != nil {
+		t.Fatal(err)
+	}
+	failover := func(v events.Event) bool {
+		return v.PreviousLeader == 3 && v.Cause == events.CauseLeaderUnreachable && slices.Equal(v.ReportedBy, []wire.ServerID{1, 2})
+	}
+	awaitEvent("both survivors report the failover", failover)
+	expect(t, 0, "", "stop", configOf(e.Servers[1]))
+	expect(t, 0, "the previous leader, server 3, became unreachable", "events", configOf(e.Servers[0]), "--kind", "election") // without a quorum
+	wait.Until(t, "server 2 has exited", func() bool { return !e.Servers[1].Running() })
+	restartEnded(t, e)
+	awaitEvent("the restarted server still reports the failover", failover)
+	awaitEvent("the crash is noticed", func(v events.Event) bool { return v.Server == 3 && v.Code == "server_started_after_crash" })
+}
+
+func TestExportOverHTTP_CanBeImported(t *testing.T) {
+	t.Parallel()
+	port := adminPort(t)
+	s := foreground(t, port, "admin.serverAddress=127.0.0.1")
+	c := reconnectWithZxid(t, []string{s.Addr}, 0)
+	for _, z := range []struct {
+		path string
+		data []byte
+		mode wire.CreateMode
+	}{{"/app", nil, wire.ModePersistent}, {"/app/\"한: #", []byte("a\n\x00b\ufffd "), wire.ModePersistent},
+		{"/app/binary", []byte{0xff, 0}, wire.ModePersistent}, {"/app/empty", []byte{}, wire.ModeContainer}} {
+		if _, err := c.Create(t.Context(), z.path, z.data, wire.OpenACL, z.mode); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q, _ := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/export_subtree?path=/app", nil)
+	q.Header.Set("Authorization", "ip")
+	r, err := http.DefaultClient.Do(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
+	text, err := io.ReadAll(r.Body)
+	file := filepath.Join(t.TempDir(), "app.yaml")
+	if err != nil || r.StatusCode != http.StatusOK || os.WriteFile(file, text, 0o600) != nil {
+		t.Fatalf("status %d, %v: %s", r.StatusCode, err, text)
+	}
+	_, want, _ := command(t, "export", "--path", "/app", "--server", s.Addr)
+	expect(t, 0, "", "cli", "--server", s.Addr, "deleteall", "/app")
+	expect(t, 0, "", "import", file, "--server", s.Addr)
+	if _, got, _ := command(t, "export", "--path", "/app", "--server", s.Addr); got != want || !strings.Contains(want, "kind: container") {
+		t.Errorf("after the import, the subtree is\n%s\nwant\n%s", got, want)
+	}
+}
