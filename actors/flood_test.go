@@ -117,31 +117,6 @@ func TestFlood_NonReadingClientHasBoundedMemory(t *testing.T) {
 	stillServes(t, s)
 }
 
-// TestFlood_UnreadWatchEventsDisconnectTheClient covers watch events, to which no backpressure applies.
-func TestFlood_UnreadWatchEventsDisconnectTheClient(t *testing.T) {
-	s, registry := startWith(t, testConfig(t), persistence.Options{})
-	r := dialRaw(t, s)
-	if err := r.SetReadBuffer(4096); err != nil {
-		t.Fatal(err)
-	}
-	r.handshake()
-	long := "/" + strings.Repeat("x", 60)
-	r.ask(1, rawCreate(long, nil), wire.OK)
-	r.ask(2, &wire.AddWatch{Path: long, Mode: wire.WatchPersistent}, wire.OK)
-	c := dial(t, s, client.Options{})
-	ops := make([]wire.Request, 5000)
-	for i := range ops {
-		ops[i] = &wire.SetData{Path: long, Version: -1}
-	}
-	ctx := wait.Context(t)
-	for n := 0; registry.SlowReadersClosed.Load() == 0; n++ {
-		if _, err := c.Do(ctx, &wire.Multi{Ops: ops}); err != nil || n > 100 {
-			t.Fatalf("the non-reading client should have been disconnected after %d events; multi error: %v", n*len(ops), err)
-		}
-	}
-	stillServes(t, s)
-}
-
 // received returns the server's count of a connection's requests, or a large number once the connection is closed.
 func received(registry *metrics.Registry, r *rawClient) int64 {
 	for _, c := range registry.Connections() {

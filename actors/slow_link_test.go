@@ -12,7 +12,7 @@ import (
 )
 
 // TestSlowLink_LargeRequestMayOutlastTheSessionTimeout checks that a slow upload keeps its session while bytes arrive,
-// that its client gets pings, and that it does not block other large requests.
+// that its client gets no reply that it has not asked for, and that it does not block other large requests.
 func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 	t.Parallel()
 	s, _ := startWith(t, testConfig(t), persistence.Options{})
@@ -47,18 +47,13 @@ func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 	}
 	created := 0
 	for _, r := range slow {
-		heard := 0
 		h, _ := r.reply()
-		for ; h.Xid == wire.XidPing; h, _ = r.reply() {
-			heard++
-		}
-		if h.Err == wire.OK {
+		if h.Xid != 1 {
+			t.Errorf("reply = %+v, want that to the create", h)
+		} else if h.Err == wire.OK {
 			created++
 		} else if h.Err != wire.NodeExists {
 			t.Errorf("reply = %+v, want OK or NodeExists", h)
-		}
-		if heard < 5 {
-			t.Errorf("the client got %d replies in %v, want at least 5", heard, pieces*pause)
 		}
 	}
 	if created != 1 {

@@ -1,20 +1,14 @@
 package admission
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"troupe/actors/telemetry/disconnects"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )
@@ -126,6 +120,35 @@ func TestController_RepliesCountAgainstTheRateLimit(t *testing.T) {
 	})
 }
 
+func TestController_OverdueBatchLeavesTheRateLimitAndTheQueue(t *testing.T) {
+	for name, policy := range map[string]fair.Policy{"rate limit": {Limits: fair.Rules{fair.DefaultRuleKey: 1}}, "queue": {}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := New(Options{MaxOutstanding: 1, Policy: policy})
+			blocker, conn, write := open(c, "10.0.0.1"), open(c, "10.0.0.1"), Batch{Requests: 1, Writes: 1, Operations: 1}
+			blocker.Admit(write, time.Now())
+			blocker.ChargeBytesAndRelease(1 << 30)
+			due := time.Now().Add(time.Second)
+			conn.SetHooks(Hooks{OnWaiting: func(now time.Time, _ bool) WaitDecision {
+				if now.Before(due) {
+					return KeepWaiting
+				}
+				return Overdue
+			}})
+			if a, ok := conn.Admit(write, time.Now()); !ok || !a.Overdue || a.Grant != (Grant{}) {
+				t.Fatalf("%s: Admit = %+v, %v, want overdue without a grant", name, a, ok)
+			}
+			write.Urgent = true
+			if _, ok := conn.Admit(write, time.Now()); !ok || !time.Now().Equal(due) || conn.requests != 1 {
+				t.Errorf("%s: admitted = %v, %v late, counted %d times; want it admitted at once, and counted once", name, ok, time.Since(due), conn.requests)
+			}
+			blocker.Close()
+			if held := c.LaneUsage(LaneWrites); held != 0 {
+				t.Errorf("%s: the withdrawn batch holds %d units, want none", name, held)
+			}
+		})
+	}
+}
+
 func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New(Options{MaxOutstanding: 1 << 20})
@@ -149,7 +172,7 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 func TestController_ChargesUserInsteadOfAddressAfterAuthentication(t *testing.T) {
 	c := New(Options{MaxOutstanding: 10})
 	conn := open(c, "10.0.0.1")
-	conn.ReportUsage(ResourceAmount{3, 300}, ResourceAmount{}, ResourceAmount{})
+	conn.ReportUsage(ResourceAmount{3, 300}, ResourceAmount{}, ResourceAmount{}, Restored{})
 	a, _ := conn.Admit(Batch{Requests: 1, Operations: 5}, time.Now())
 	conn.SetIdentities([]wire.ID{{Scheme: "ip", ID: "10.0.0.1"}, {Scheme: "sasl", ID: "alice"}})
 	for _, u := range c.Clients() {
@@ -162,83 +185,6 @@ func TestController_ChargesUserInsteadOfAddressAfterAuthentication(t *testing.T)
 	if c.tick(time.Hour); c.LaneUsage(LaneWrites) != 0 || len(c.clients) != 0 || c.guard.total != 0 {
 		t.Errorf("%d units, %d clients and %d bytes are left, want none", c.LaneUsage(LaneWrites), len(c.clients), c.guard.total)
 	}
-}
-
-// pressured returns a Controller with a 100 MB memory limit, of which the given percentage is in use before any client.
-func pressured(percent int64, log *bytes.Buffer) *Controller {
-	return New(Options{MaxOutstanding: 10, MemoryFullPercent: 90, Log: zerolog.New(log), SampleMemory: func() Memory { return Memory{UsedBytes: percent * 1e6, LimitBytes: 100e6} }})
-}
-
-func TestMemoryPressure_LargestConsumerIsRefusedThenEvicted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var log bytes.Buffer
-		c, evicted := pressured(30, &log), map[string]error{}
-		conns := map[string]*Conn{"leaker": open(c, "10.0.0.1"), "same address": open(c, "10.0.0.1"), "other": open(c, "10.0.0.2")}
-		for name, conn := range conns {
-			conn.SetHooks(Hooks{Evict: func(why error) { evicted[name] = why }})
-		}
-		hold := func(name string, megabytes int64) {
-			time.Sleep(checkInterval)
-			conns[name].ReportUsage(ResourceAmount{megabytes * 1000, megabytes * 1e6}, ResourceAmount{}, ResourceAmount{})
-		}
-		hold("same address", 1)
-		hold("other", 10)
-		if hold("leaker", 35); conns["leaker"].IsRefusedForMemory(Watches) {
-			t.Error("refused at 76 %, want no refusal below 80 %")
-		}
-		hold("leaker", 40)
-		for name, conn := range conns {
-			if got := conn.IsRefusedForMemory(Watches); got != (name == "leaker") || conn.IsRefusedForMemory(Ephemerals) || conn.CheckNewSession() != nil {
-				t.Errorf("%s: watches refused = %v, want only the leaker's watches refused", name, got)
-			}
-		}
-		if text := log.String(); !strings.Contains(text, `"holder":"10.0.0.1","resource":"watches"`) {
-			t.Errorf("log = %s, want the client and the resource named", text)
-		}
-		hold("other", 16)
-		var why *disconnects.Error
-		if !errors.As(evicted["leaker"], &why) || why.Reason != ReasonEvicted || len(evicted) != 1 {
-			t.Errorf("evicted at 87 %% = %v, want the leaker only", evicted)
-		}
-		if c.tick(time.Minute); c.guard.refusedClient != nil || len(evicted) != 1 {
-			t.Errorf("after the eviction %v is refused and %v are evicted, want no more of either", c.guard.refusedClient, evicted)
-		}
-	})
-}
-
-func TestMemoryPressure_SparesClientsWithStableUsage(t *testing.T) {
-	needed := int64(50e6)
-	c := New(Options{MemoryFullPercent: 90, Log: zerolog.Nop(), SampleMemory: func() Memory { return Memory{UsedBytes: needed, LimitBytes: 100e6} }})
-	conn := open(c, "10.0.0.1")
-	conn.SetHooks(Hooks{Evict: func(why error) { t.Errorf("the connection was evicted (%v), want it kept", why) }})
-	conn.ReportUsage(ResourceAmount{6000, 6e6}, ResourceAmount{}, ResourceAmount{})
-	c.tick(time.Minute)
-	needed = 95e6
-	if c.tick(2 * time.Minute); conn.IsRefusedForMemory(Watches) {
-		t.Error("a client with stable usage of 6 % of the memory is refused, want it allowed")
-	}
-	conn.ReportUsage(ResourceAmount{8500, 85e5}, ResourceAmount{}, ResourceAmount{})
-	if c.tick(3 * time.Minute); !conn.IsRefusedForMemory(Watches) {
-		t.Error("a client whose usage grew by 2.5 % under memory pressure is allowed, want it refused")
-	}
-}
-
-func TestMemory_LeakedSessionsCountUntilTheyTimeOut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := pressured(78, new(bytes.Buffer))
-		for i := range 10_000 {
-			conn := open(c, "10.0.0.1")
-			conn.SetSession(wire.SessionID(i+1), 30*time.Second, true)
-			conn.Close()
-		}
-		leaker, other := open(c, "10.0.0.1"), open(c, "10.0.0.2")
-		if c.tick(time.Second); leaker.CheckNewSession() == nil || other.CheckNewSession() != nil {
-			t.Errorf("refusals = %v and %v, want only the leaker refused", leaker.CheckNewSession(), other.CheckNewSession())
-		}
-		if c.tick(32 * time.Second); leaker.CheckNewSession() != nil {
-			t.Error("the leaking client is still refused after its sessions have timed out")
-		}
-	})
 }
 
 func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {

@@ -28,9 +28,14 @@ type client struct {
 	counters [counters]float64
 	rates    [counters]rate
 
-	held          ResourceUsage // resources held by the client's connections and detached sessions
-	baselineBytes int64         // baseline: bytes held at the last tick without memory pressure
-	detached      []detached    // sessions without a connection, in order of expiry
+	held     ResourceUsage // resources held by the client's connections and detached sessions
+	detached []detached    // sessions without a connection, in order of expiry
+
+	growth          [resources]growth
+	reachedPlateau  bool            // the growth of the client's watches has ended since the last tick
+	evictableAtTick int64           // held.evictable() at the last tick
+	refused         [resources]bool // the resources of which the client may not add more
+	pacedUntil      time.Duration   // see pacedRequestInterval
 }
 
 // counter identifies one of the usage counters of a client.
@@ -92,7 +97,7 @@ func (cl *client) forgettable(now time.Duration) bool {
 			return false
 		}
 	}
-	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > idleClientTTL && cl.bucket.Delay(now) == 0
+	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > idleClientTTL && now >= cl.pacedUntil && cl.bucket.Delay(now) == 0
 }
 
 // rate is an exponential moving average of a counter's increase per second.

@@ -27,36 +27,51 @@ const (
 
 // Hooks are the callbacks from a Conn to its network connection. Any of them may be nil.
 type Hooks struct {
-	// OnWaiting is called periodically (see WaitCallbackInterval) on the reader goroutine while a batch waits for admission. If the
-	// batch is waiting for the client's rate limit, returning true exempts the batch from that limit.
-	OnWaiting func(now time.Time, rateLimited bool) (waive bool)
-	// Evict closes the connection. It must not block.
-	Evict func(why error)
+	// OnWaiting is called periodically (see WaitCallbackInterval) on the reader goroutine while a batch waits for the
+	// client's rate limit or in a fair queue.
+	OnWaiting func(now time.Time, rateLimited bool) WaitDecision
+	// Evict closes the connection and, if endSession is set, expires its session. It must not block.
+	Evict func(why error, endSession bool)
 }
+
+// WaitDecision is what becomes of a batch that is waiting for admission.
+type WaitDecision int
+
+// The decisions.
+const (
+	KeepWaiting WaitDecision = iota
+	WaiveLimit               // exempt the batch from the rate limit
+	Overdue                  // the client library will drop the connection unless a request is answered soon
+)
 
 // Conn tracks the admission state and the resource usage of one client connection.
 type Conn struct {
-	c        *Controller
-	hooks    Hooks
-	client   atomic.Pointer[client] // written under Controller.mu
-	refusing atomic.Uint32          // bit set of the Resources that are refused to this connection
+	c                 *Controller
+	hooks             Hooks
+	client            atomic.Pointer[client] // written under Controller.mu
+	refusesEphemerals atomic.Bool            // see RefusesEphemerals
+	paced             atomic.Bool            // the connection's requests are admitted one per pacedRequestInterval
 
 	// Controller.mu guards the rest.
-	ids      []wire.ID
-	remote   netip.AddrPort
-	number   uint64 // sequence number of the connection, in order of opening
-	session  wire.SessionID
-	timeout  time.Duration
-	created  bool    // this connection has created its session, and has not closed it
-	grants   []Grant // the capacity that the connection holds, summed by client, lane and stall epoch
-	held     ResourceUsage
-	shared   int64 // bytes of shared replies that are charged to this connection
-	requests int64
-	rate     rate
-	usage    fair.Usage
-	stopped  bool // the connection has stopped admitting requests
-	closed   bool
-	evicted  bool
+	ids           []wire.ID
+	remote        netip.AddrPort
+	number        uint64 // sequence number of the connection, in order of opening
+	session       wire.SessionID
+	timeout       time.Duration
+	created       bool    // this connection has created its session, and has not closed it
+	grants        []Grant // the capacity that the connection holds, summed by client, lane and stall epoch
+	held          ResourceUsage
+	shared        int64 // bytes of shared replies that are charged to this connection
+	restored      Restored
+	restoreUntil  time.Duration // the end of the restoreWindow; 0 unless the connection has resumed a session
+	watchPeak     int64         // the most bytes that the connection's watches have taken
+	watchBaseline int64         // the part of watchPeak that is not suspected of being a leak
+	requests      int64
+	rate          rate
+	usage         fair.Usage
+	stopped       bool // the connection has stopped admitting requests
+	closed        bool
+	evicted       bool
 }
 
 // Grant is capacity that a connection has acquired in a Lane, and holds until it is released. The zero value holds
@@ -84,19 +99,21 @@ type Batch struct {
 	IsControlRequest   bool // a single ping, auth or close request, which normally bypasses the queue
 	AlreadyRateLimited bool // a large request that was already charged to the rate limit by Conn.Throttle
 	NewSession         bool // a connect request that creates a session
+	Urgent             bool // a single request that follows Result.Overdue, and waits neither for the rate limit nor in a queue
 }
 
 // waiter is a request in a lane's queue.
 type waiter struct {
-	conn  *Conn
-	grant Grant
-	ready chan bool   // wakes a blocked reader goroutine; nil if the waiter is an actor
-	turn  func(Grant) // callback that delivers the grant to a waiting actor; must not block
+	conn      *Conn
+	grant     Grant
+	ready     chan bool   // wakes a blocked reader goroutine; nil if the waiter is an actor
+	turn      func(Grant) // callback that delivers the grant to a waiting actor; must not block
+	withdrawn bool        // the reader no longer waits
 }
 
 // admitted delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
 func (w *waiter) admitted() bool {
-	wanted := !w.conn.stopped
+	wanted := !w.conn.stopped && !w.withdrawn
 	if wanted {
 		w.conn.hold(&w.grant)
 	}
@@ -132,7 +149,8 @@ func (n *Conn) SetHooks(h Hooks) {
 func (n *Conn) SetIdentities(ids []wire.ID) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
-	if n.ids = ids; !n.closed {
+	n.ids = ids
+	if !n.closed {
 		n.assign(time.Since(n.c.started))
 	}
 }
@@ -142,6 +160,9 @@ func (n *Conn) SetSession(session wire.SessionID, timeout time.Duration, created
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.session, n.timeout, n.created = session, timeout, created
+	if !created {
+		n.beginRestore(time.Since(n.c.started))
+	}
 }
 
 // SessionEnded records that the session was closed or has expired, so Close does not count it as a detached session.
@@ -153,12 +174,20 @@ func (n *Conn) SessionEnded() {
 
 func (n *Conn) assign(now time.Duration) {
 	from, to := n.client.Load(), n.c.clientFor(n.c.Policy().ClientOf(n.ids), now)
+	if from == to {
+		return
+	}
 	if from != nil {
 		from.conns, from.seen = from.conns-1, now
 		from.held.add(n.held, -1)
 	}
 	to.conns++
 	to.held.add(n.held, 1)
+	if from != nil && !n.created { // the memory only changes its owner, which is no growth
+		for r := range resources {
+			to.excuse(r, n.held[r].Bytes)
+		}
+	}
 	n.client.Store(to)
 }
 
@@ -166,6 +195,9 @@ func (n *Conn) assign(now time.Duration) {
 // its connections share the limit fairly and its replies are evenly paced.
 func (n *Conn) BatchCostLimit() int {
 	const batchesPerSecond = 100
+	if n.paced.Load() {
+		return 1
+	}
 	if limit := n.client.Load().limit.Load(); limit > 0 {
 		return int(min(max(limit/batchesPerSecond, 1), MaxBatchCost))
 	}
@@ -176,31 +208,40 @@ func (n *Conn) BatchCostLimit() int {
 type Result struct {
 	Grant
 	QueuedFor, ThrottledFor time.Duration // time spent in the fair queue, and waiting for the client's rate limit
+	// Overdue means that Hooks.OnWaiting has ended the wait, and that the batch was not admitted. The caller admits its
+	// first request as Batch.Urgent, so that the client gets a reply.
+	Overdue bool
 }
 
 // Admit blocks until the rate limit and the fair queue let a batch enter the server. at is the time when the batch was
 // read from the socket. ok is false if the connection has stopped admitting requests.
 func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 	c, price := n.c, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
-	if cl := n.client.Load(); !b.IsControlRequest && !b.NewSession && !b.AlreadyRateLimited && cl.limit.Load() > 0 {
-		if a.ThrottledFor, ok = n.throttle(cl, price); !ok {
-			return a, false
+	if !b.IsControlRequest && !b.NewSession && !b.AlreadyRateLimited && !b.Urgent {
+		a, ok = n.throttle(price)
+		if !ok || a.Overdue {
+			return a, ok
 		}
 	}
 	now := at.Sub(c.started) + a.ThrottledFor
 	c.mu.Lock()
 	cl := n.client.Load()
-	n.count(cl, b, price)
-	if b.AlreadyRateLimited && cl.limit.Load() > 0 {
+	n.count(b, price, 1)
+	switch {
+	case cl.limit.Load() == 0:
+	case b.AlreadyRateLimited:
 		cl.bucket.Spend(float64(b.Operations), time.Since(c.started))
+	case b.Urgent:
+		cl.bucket.Overdraw(price, time.Since(c.started))
 	}
-	if ok = !n.stopped; !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
+	ok = !n.stopped
+	if !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
 		c.mu.Unlock()
 		return a, ok
 	}
 	c.contention.Observe(cl.id, &n.usage, price, now)
 	c.checkContention(now)
-	if b.NewSession && !c.contended.Load() {
+	if b.Urgent || b.NewSession && !c.contended.Load() {
 		c.mu.Unlock()
 		return a, true
 	}
@@ -213,7 +254,14 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 	c.mu.Unlock()
 	switch {
 	case w != nil:
-		a.QueuedFor, ok = n.await(w, interval, nil)
+		a.QueuedFor, ok = n.await(w, interval, func(_ time.Time, d WaitDecision) {
+			if d == Overdue && n.withdraw(w, b, price) {
+				a.Overdue = true
+			}
+		})
+		if a.Overdue {
+			return Result{QueuedFor: a.QueuedFor, ThrottledFor: a.ThrottledFor, Overdue: true}, true
+		}
 		a.Grant = w.grant
 	case heavy:
 		// Yield the CPU, so that the client's other reader goroutines enter the fair queue too. Otherwise each would
@@ -223,23 +271,27 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 	return a, ok
 }
 
-func (n *Conn) count(cl *client, b Batch, price float64) {
-	n.requests += int64(b.Requests)
-	cl.counters[requests] += float64(b.Requests)
-	cl.counters[writes] += float64(b.Writes)
-	cl.counters[cost] += price
-	cl.counters[bytesIn] += float64(b.Bytes)
+// withdraw ends a batch's wait in a queue, unless it has just been admitted. The waiter keeps its place, and the lane
+// charges the client for it when its turn comes.
+func (n *Conn) withdraw(w *waiter, b Batch, price float64) bool {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	if len(w.ready) > 0 {
+		return false
+	}
+	w.withdrawn = true
+	n.count(b, price, -1) // the requests are counted again when they are admitted
+	return true
 }
 
-// Throttle blocks until the client's rate limit allows a large request of the given size. Call it before allocating
-// memory for the request, so that a throttled client holds no memory that other clients wait for. It returns false if
-// the connection has stopped admitting requests.
-func (n *Conn) Throttle(bytes int) (ok bool) {
-	if cl := n.client.Load(); cl.limit.Load() > 0 {
-		_, ok = n.throttle(cl, float64(bytes)/fair.UnitBytes)
-		return ok
-	}
-	return true
+// count adds a batch to the usage counters, or subtracts it if sign is -1.
+func (n *Conn) count(b Batch, price float64, sign int) {
+	cl := n.client.Load()
+	n.requests += int64(sign * b.Requests)
+	cl.counters[requests] += float64(sign * b.Requests)
+	cl.counters[writes] += float64(sign * b.Writes)
+	cl.counters[cost] += float64(sign) * price
+	cl.counters[bytesIn] += float64(sign * b.Bytes)
 }
 
 // price chooses the lane for a batch and computes the batch's cost. Without contention, the cost is just the number of
@@ -269,60 +321,6 @@ func (n *Conn) grant(lane Lane, cost int) Grant {
 	return Grant{owner: n.client.Load(), lane: lane, cost: cost}
 }
 
-// throttle blocks until the client's rate limit allows a batch. The client's connections proceed one at a time, in
-// order of arrival. The first in line rechecks the token bucket every WaitCallbackInterval, so that a reloaded limit applies at
-// once.
-func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok bool) {
-	start, gate := time.Now(), cl.gate
-	defer func() {
-		if gate == nil {
-			<-cl.gate
-		}
-		n.c.mu.Lock()
-		defer n.c.mu.Unlock()
-		cl.counters[waitSeconds] += waited.Seconds()
-		n.c.totals.ThrottledTime += waited
-	}()
-	select {
-	case gate <- struct{}{}:
-		gate = nil
-	default:
-	}
-	for {
-		delay, shut := n.spend(cl, price, gate == nil)
-		if shut || delay == 0 {
-			return waited, !shut
-		}
-		// Call OnWaiting before the first sleep too, so that exempted batches are not each delayed by a WaitCallbackInterval.
-		if n.hooks.OnWaiting != nil && n.hooks.OnWaiting(start.Add(waited), true) {
-			return waited, true
-		}
-		timer := time.NewTimer(min(delay, WaitCallbackInterval))
-		select {
-		case gate <- struct{}{}:
-			gate = nil
-		case <-timer.C:
-		}
-		timer.Stop()
-		waited = time.Since(start)
-	}
-}
-
-// spend takes tokens from the client's bucket if the connection is first in line and the bucket is not in debt.
-// Otherwise it returns how long to wait.
-func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration, shut bool) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	if !first || n.stopped {
-		return WaitCallbackInterval, n.stopped
-	}
-	now := time.Since(n.c.started)
-	if delay = cl.bucket.Delay(now); delay == 0 {
-		cl.bucket.Spend(price, now)
-	}
-	return delay, false
-}
-
 // Acquire blocks until it gets capacity in a lane. While it waits, it calls tick, if not nil, every WaitCallbackInterval. It
 // returns false if the connection has stopped admitting requests.
 func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bool) {
@@ -337,7 +335,11 @@ func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bo
 	if w == nil {
 		return g, true
 	}
-	_, ok := n.await(w, WaitCallbackInterval, tick)
+	_, ok := n.await(w, WaitCallbackInterval, func(now time.Time, _ WaitDecision) {
+		if tick != nil {
+			tick(now)
+		}
+	})
 	return w.grant, ok
 }
 
@@ -375,8 +377,9 @@ func (n *Conn) enqueue(w *waiter) {
 	n.c.dispatch(g.lane)
 }
 
-// await waits for a grant. Unless interval is 0, it calls Hooks.OnWaiting and tick at that interval.
-func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)) (waited time.Duration, ok bool) {
+// await waits for a grant, or until tick withdraws the waiter. Unless interval is 0, it calls Hooks.OnWaiting at that
+// interval, and passes the decision to tick.
+func (n *Conn) await(w *waiter, interval time.Duration, tick func(time.Time, WaitDecision)) (waited time.Duration, ok bool) {
 	start := time.Now()
 	var ticks <-chan time.Time
 	if interval > 0 {
@@ -384,24 +387,24 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 		defer ticker.Stop()
 		ticks = ticker.C
 	}
-	for {
+	for answered := false; !answered && !w.withdrawn; { // only this goroutine sets withdrawn
 		select {
 		case ok = <-w.ready:
-			waited = time.Since(start)
-			n.c.mu.Lock()
-			defer n.c.mu.Unlock()
-			n.client.Load().counters[waitSeconds] += waited.Seconds()
-			n.c.totals.QueuedTime += waited
-			return waited, ok
+			answered = true
 		case now := <-ticks:
+			decision := KeepWaiting
 			if n.hooks.OnWaiting != nil && !n.IsStopped() {
-				n.hooks.OnWaiting(now, false)
+				decision = n.hooks.OnWaiting(now, false)
 			}
-			if tick != nil {
-				tick(now)
-			}
+			tick(now, decision)
 		}
 	}
+	waited = time.Since(start)
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	n.client.Load().counters[waitSeconds] += waited.Seconds()
+	n.c.totals.QueuedTime += waited
+	return waited, ok
 }
 
 // TryAcquireEventWrite acquires CPU capacity for writing watch events to the socket. Unlike RequestSocketWrite, it returns false

@@ -59,7 +59,7 @@ type Options struct {
 	MaxLargeRequestBytes int // capacity of LaneLargeRequests
 	MaxUploadBytes       int // combined capacity of LaneFastUploads and LaneSlowUploads
 	Policy               fair.Policy
-	// SampleMemory samples the process's memory. If it is nil, or MemoryFullPercent is 0, clients may hold any amount.
+	// SampleMemory samples the process's memory. If it is nil, clients may hold any amount.
 	SampleMemory      func() Memory
 	MemoryFullPercent int // percentage of the memory limit at which writes are refused for everybody (memory.fullAt)
 	Log               zerolog.Logger
@@ -297,9 +297,5 @@ func (c *Controller) tick(now time.Duration) {
 	}
 	t.Clients = int64(len(c.clients))
 	c.paths.rotate(elapsed)
-	if c.checkMemory(now); !c.guard.underPressure {
-		for _, cl := range c.clients {
-			cl.baselineBytes = cl.held.bytes()
-		}
-	}
+	c.tickMemory(now)
 }

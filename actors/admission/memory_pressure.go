@@ -2,10 +2,10 @@ package admission
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"troupe/actors/telemetry/disconnects"
+	"troupe/wire"
 )
 
 // Memory is a sample of the process's memory.
@@ -14,21 +14,29 @@ type Memory struct {
 	GCCycles              int64
 }
 
-// These constants are percentages of the memory limit. The refusal and eviction thresholds are below memory.fullAt, so
-// that the client that uses the most memory is stopped before other clients' writes are refused.
+// The server's memory usage at which it acts, in percentage points below memory.fullAt. A leaking client is thus stopped
+// before the writes of all clients are refused.
 const (
-	refuseMargin = 10 // percentage points below memory.fullAt at which the largest memory consumer is refused further resources
-	evictMargin  = 4  // percentage points below memory.fullAt at which the largest memory consumer's connections are closed
-	hysteresis   = 3  // percentage points by which usage must fall below the threshold before a refusal ends
-	// A client can be refused or evicted only if it holds largeHolding percent of the memory limit, or has gained
-	// minHolding percent since memory pressure began (twice that for an eviction). So ordinary clients are not affected
-	// when znodes fill the memory.
-	largeHolding = 10
-	minHolding   = 2
+	refuseMargin = 10 // memory pressure begins: a client that grows is refused ephemerals and sessions
+	evictMargin  = 4  // a client whose growth is sustained or large is evicted
+	burstMargin  = 1  // a client is evicted even for a short burst of growth
+	hysteresis   = 3  // points by which usage must fall below the threshold before a refusal ends
+	// defaultFullPercent takes the place of memory.fullAt=0, which turns off leak protection but still bounds unread replies.
+	defaultFullPercent = 90
 )
 
-// MemoryThresholds returns the percentages of the memory limit at which the client that uses the most memory is refused
-// further resources, and at which its connections are closed.
+// A client's growth at which the server acts on it, in percent of the memory limit. A client with steady usage is
+// therefore never affected, however much it holds.
+const (
+	refuseGrowth = 2
+	evictGrowth  = 4
+	largeGrowth  = 20
+	// sustainedGrowth is the duration from which growth is no longer a burst, such as a cache that is being loaded.
+	sustainedGrowth = 30 * time.Second
+)
+
+// MemoryThresholds returns the percentages of the memory limit from which a leaking client is refused ephemerals and
+// sessions, and from which it is evicted.
 func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
 	return int64(fullAt - refuseMargin), int64(fullAt - evictMargin)
 }
@@ -36,15 +44,9 @@ func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
 const (
 	checkInterval = 5 * time.Millisecond // minimum time between two memory checks
 	checkSteps    = 200                  // memory is checked whenever clients' usage grows by 1/checkSteps of the limit
-	// evictPause is how long to wait after an eviction for the freed memory to show in the samples. During the pause,
-	// more connections are evicted only if clients' usage grows again.
-	evictPause = 3 * time.Second
 )
 
-// ReasonEvicted is the disconnect reason for a connection that is closed because its client uses the most memory.
-const ReasonEvicted disconnects.Reason = "connection closed: memory is nearly full, and this client is the largest consumer"
-
-// memoryGuard is the state for refusing or evicting the client that uses the most memory under memory pressure.
+// memoryGuard is the state for refusing and evicting leaking clients under memory pressure.
 type memoryGuard struct {
 	total     int64 // Invariant: the sum of all clients' holdings, in bytes
 	checked   int64 // the clients' lowest total memory usage since the last check
@@ -56,27 +58,40 @@ type memoryGuard struct {
 
 	shared map[any]*sharedReply // reply data that several connections share, by the key passed to HoldSharedReply
 
-	underPressure      bool    // memory was low at the last check
-	refusedClient      *client // the client that is being refused resources; nil if there is none
-	loggedAt           time.Duration
-	logged             *client
+	underPressure bool    // memory was low at the last check
+	restricting   bool    // some client was being refused or paced at the last check
+	logged        *client // the refused client that was last logged; nil once no client is refused
+	loggedAt      time.Duration
+
 	evictedAt          time.Duration
-	totalAfterEviction int64 // the clients' total memory usage after the last eviction
+	totalAfterEviction int64                            // the clients' total memory usage after the last eviction
+	evictedSessions    map[wire.SessionID]time.Duration // when each session was evicted, for peakMemory
 }
+
+// pressure is the result of a memory check.
+type pressure struct {
+	needed  int64 // the server's memory usage, in bytes
+	percent int64 // one percent of the memory limit, in bytes
+	fullAt  int64 // memory.fullAt
+	now     time.Duration
+}
+
+// within reports whether memory usage is within margin percentage points of memory.fullAt, or above it.
+func (p pressure) within(margin int64) bool { return p.needed >= (p.fullAt-margin)*p.percent }
 
 func (c *Controller) heldChanged(bytes int64, now time.Duration) {
 	g := &c.guard
 	g.total += bytes
-	if g.checked = min(g.checked, g.total); g.total > g.checked+g.step && now-g.checkedAt >= checkInterval {
+	g.checked = min(g.checked, g.total)
+	if g.total > g.checked+g.step && now-g.checkedAt >= checkInterval {
 		c.checkMemory(now)
 	}
 }
 
-// checkMemory samples the memory, decides which client to refuse resources, and evicts connections if usage has reached
-// the eviction threshold.
+// checkMemory samples the memory, and refuses or evicts the clients that fill it.
 func (c *Controller) checkMemory(now time.Duration) {
 	g := &c.guard
-	if c.o.SampleMemory == nil || c.o.MemoryFullPercent == 0 {
+	if c.o.SampleMemory == nil {
 		return
 	}
 	m := c.o.SampleMemory()
@@ -85,120 +100,122 @@ func (c *Controller) checkMemory(now time.Duration) {
 	}
 	g.checked, g.checkedAt, g.step = g.total, now, m.LimitBytes/checkSteps
 	// A leaking client can fill the memory between two garbage collections, so add the growth since the last one.
-	needed, percent := m.UsedBytes+g.total-g.collected, m.LimitBytes/100
-	refuseAt, evictAt := MemoryThresholds(c.o.MemoryFullPercent)
-	refuseAt, evictAt = refuseAt*percent, evictAt*percent
-	if g.refusedClient != nil {
-		refuseAt -= hysteresis * percent
+	p := pressure{needed: m.UsedBytes + g.total - g.collected, percent: max(m.LimitBytes/100, 1),
+		fullAt: int64(cmp.Or(c.o.MemoryFullPercent, defaultFullPercent)), now: now}
+	c.evictLargestBacklog(&p)
+	if c.o.MemoryFullPercent == 0 {
+		return
 	}
-	var refusedClient *client
-	if g.underPressure = needed >= refuseAt; g.underPressure {
-		refusedClient = c.largestSuspect(minHolding*percent, percent, (*ResourceUsage).bytes)
-	}
-	if refusedClient != nil || g.refusedClient != nil {
-		c.refuse(refusedClient, needed/max(percent, 1), now)
-	}
-	if needed >= evictAt && (now-g.evictedAt >= evictPause || g.evictedAt == 0 || g.total > g.totalAfterEviction+g.step) {
-		c.evict(c.largestSuspect(2*minHolding*percent, percent, (*ResourceUsage).evictable), needed-evictAt+percent, now)
-	}
-}
-
-// evictable returns the bytes that closing connections frees. Ephemerals stay until their session ends.
-func (h *ResourceUsage) evictable() int64 {
-	return h[Watches].Bytes + h[Replies].Bytes + h[Connections].Bytes
-}
-
-// largestSuspect returns the client that is most likely to cause the memory pressure: the largest consumer, by the
-// given size function, among those whose usage is high or has grown enough. Each client's largest getChildren reply is
-// exempt, so that an operator can still list znodes in order to delete them when they have filled the memory.
-func (c *Controller) largestSuspect(gain, percent int64, size func(*ResourceUsage) int64) (largest *client) {
-	atLeast, exempt := minHolding*percent, c.largestSharedReplies()
+	g.underPressure = p.within(refuseMargin) || g.restricting && p.within(refuseMargin+hysteresis)
 	for _, cl := range c.clients {
-		all := cl.held.bytes() - exempt[cl]
-		if n := size(&cl.held) - exempt[cl]; n >= atLeast && (n >= largeHolding*percent || all-cl.baselineBytes >= gain) {
-			largest, atLeast = cl, n
+		c.checkGrowth(cl, &p)
+	}
+	c.evictFastestRiser(&p)
+	if g.underPressure || g.restricting {
+		c.restrict(p)
+	}
+}
+
+// checkGrowth updates a client's growth, and evicts it if it leaks watches or connections. It does so only at a new
+// peak, so a client that has stopped growing is left alone.
+func (c *Controller) checkGrowth(cl *client, p *pressure) {
+	for _, r := range [...]Resource{Watches, Connections, Ephemerals, Sessions} {
+		g := &cl.growth[r]
+		rose, plateau := g.observe(cl.held[r].Bytes, c.guard.step, refuseGrowth*p.percent, p.now)
+		cl.reachedPlateau = cl.reachedPlateau || plateau && r == Watches
+		if !c.guard.underPressure {
+			g.calm = g.peak
+		}
+		if !rose || r == Ephemerals || r == Sessions || min(g.run(), g.peak-g.calm) < evictGrowth*p.percent {
+			continue
+		}
+		sustained := g.rose-g.began >= sustainedGrowth || g.run() >= largeGrowth*p.percent
+		if p.within(burstMargin) || sustained && p.within(evictMargin) {
+			c.evict(cl, r, reasonLeak, p)
 		}
 	}
-	return largest
 }
 
-// dominatedBy reports whether resource r accounts for at least a quarter of the client's memory.
-func (cl *client) dominatedBy(r Resource) bool { return cl.held[r].Bytes*4 >= cl.held.bytes() }
-
-// refuse marks the connections of refusedClient that may not add watches or ephemerals, and unmarks all others. Several
-// applications may share an IP address, so a connection that holds less than half of the client's average is exempt.
-func (c *Controller) refuse(refusedClient *client, percent int64, now time.Duration) {
+// tickMemory does the memory check of each tick, and moves the baselines that growth is measured from.
+func (c *Controller) tickMemory(now time.Duration) {
+	c.checkMemory(now)
 	for n := range c.conns {
-		var set uint32
-		for _, r := range [...]Resource{Watches, Ephemerals} {
-			if n.client.Load() == refusedClient && refusedClient.dominatedBy(r) && 2*n.held[r].Bytes*int64(refusedClient.conns) >= refusedClient.held[r].Bytes {
-				set |= 1 << r
+		if !c.guard.underPressure || n.client.Load().reachedPlateau {
+			n.watchBaseline = n.watchPeak
+		}
+	}
+	for _, cl := range c.clients {
+		cl.reachedPlateau, cl.evictableAtTick = false, cl.held.evictable()
+	}
+	for id, at := range c.guard.evictedSessions {
+		if now-at > peakMemory {
+			delete(c.guard.evictedSessions, id)
+		}
+	}
+}
+
+// watchGrowth returns how much the connection's watches have grown under memory pressure, in bytes.
+func (n *Conn) watchGrowth() int64 { return n.held[Watches].Bytes - n.watchBaseline }
+
+// restrict decides which clients are refused ephemerals and sessions, and which connections are paced. Watches are never
+// refused: client libraries do not retry a failed read, so their caches would go stale silently.
+func (c *Controller) restrict(p pressure) {
+	g := &c.guard
+	var refused *client
+	var leaked Resource
+	for _, cl := range c.clients {
+		cl.refused = [resources]bool{}
+		for _, r := range [...]Resource{Ephemerals, Sessions, Connections} {
+			cl.refused[r] = g.underPressure && cl.held[r].Bytes-cl.growth[r].calm >= refuseGrowth*p.percent
+			if !cl.refused[r] {
+				continue
+			}
+			cl.growth[r].leakUntil = p.now + peakMemory
+			if refused == nil || cl.held[r].Bytes > refused.held[leaked].Bytes {
+				refused, leaked = cl, r
 			}
 		}
-		n.refusing.Store(set)
 	}
+	g.restricting = refused != nil
+	for n := range c.conns {
+		cl := n.client.Load()
+		// Several applications may share an IP address, so a connection that holds less than half of the average is exempt.
+		n.refusesEphemerals.Store(cl.refused[Ephemerals] && 2*n.held[Ephemerals].Bytes*int64(cl.conns) >= cl.held[Ephemerals].Bytes)
+		paced := g.underPressure && p.now < cl.pacedUntil && n.watchGrowth() >= g.step
+		n.paced.Store(paced)
+		g.restricting = g.restricting || paced
+	}
+	c.logRefusal(refused, leaked, p)
+}
+
+func (c *Controller) logRefusal(cl *client, r Resource, p pressure) {
 	g := &c.guard
-	g.refusedClient = refusedClient
+	since := p.now - g.loggedAt
 	switch {
-	case refusedClient == nil && g.logged != nil:
+	case cl == nil && g.logged != nil:
 		g.logged = nil
-		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: the server no longer refuses any client's new watches, ephemerals or sessions")
-	case refusedClient != nil && (g.loggedAt == 0 || now-g.loggedAt >= time.Minute || refusedClient != g.logged && now-g.loggedAt >= 5*time.Second):
-		g.logged, g.loggedAt = refusedClient, now
-		r := refusedClient.held.largest()
-		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", refusedClient.id).Stringer("resource", r).
-			Int64("count", refusedClient.held[r].Count).Int64("bytes", refusedClient.held[r].Bytes).Int64("percent", percent).
-			Msg("memory is low, so the client that uses the most memory cannot create new watches, ephemeral znodes or sessions. " +
+		c.o.Log.Info().Str("code", "client_memory_recovered").
+			Msg("memory pressure has ended: the server no longer refuses any client's new ephemeral znodes or sessions")
+	case cl != nil && (g.loggedAt == 0 || since >= time.Minute || cl != g.logged && since >= 5*time.Second):
+		g.logged, g.loggedAt = cl, p.now
+		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", cl.id).Stringer("resource", r).
+			Int64("count", cl.held[r].Count).Int64("bytes", cl.held[r].Bytes).Int64("percent", p.needed/p.percent).
+			Msg("memory is low, so a client whose ephemeral znodes or sessions keep growing cannot create more. " +
 				"Other clients are not affected. Fix or restart that client (see 'troupe top'), or give the server more memory")
 	}
 }
 
-// evict closes a client's connections, largest first, until the given number of bytes is freed.
-func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
-	if cl == nil {
-		return
-	}
-	var conns []*Conn
-	for n := range c.conns {
-		if n.client.Load() == cl && !n.evicted && n.hooks.Evict != nil {
-			conns = append(conns, n)
-		}
-	}
-	slices.SortFunc(conns, func(a, b *Conn) int { // largest first; ties go to the newest connection
-		return cmp.Or(cmp.Compare(b.held.evictable(), a.held.evictable()), cmp.Compare(b.number, a.number))
-	})
-	bytes = min(bytes, cl.held.evictable()/2) // evict at most half, then re-evaluate which client is the largest
-	for _, n := range conns {
-		if bytes <= 0 {
-			break
-		}
-		freed := n.held
-		freed[Ephemerals] = ResourceAmount{}
-		r := freed.largest()
-		n.hooks.Evict(disconnects.NewError(ReasonEvicted, "code", "client_memory_evicted", "holder", cl.id.String(), "resource", r.String(),
-			"count", cl.held[r].Count, "bytes", cl.held[r].Bytes))
-		n.evicted = true
-		n.held.add(freed, -1)
-		cl.held.add(freed, -1)
-		c.guard.total -= freed.bytes()
-		c.totals.EvictedConns++
-		bytes -= freed.bytes()
-	}
-	c.guard.evictedAt, c.guard.totalAfterEviction = now, c.guard.total
-}
+// RefusesEphemerals reports whether memory pressure forbids the connection to create ephemeral znodes.
+func (n *Conn) RefusesEphemerals() bool { return n.refusesEphemerals.Load() }
 
-// IsRefusedForMemory reports whether memory pressure forbids the connection to add more of r, which is Watches or Ephemerals.
-func (n *Conn) IsRefusedForMemory(r Resource) bool { return n.refusing.Load()&(1<<r) != 0 }
-
-// CountMemoryRefusal counts a request that has been refused because of IsRefusedForMemory.
+// CountMemoryRefusal counts a request that has been refused because of RefusesEphemerals.
 func (n *Conn) CountMemoryRefusal() {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.c.totals.RefusedRequests++
 }
 
-// ReasonSessionRefused is the disconnect reason for a client that is refused a new session under memory pressure.
-const ReasonSessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions use the most"
+const reasonSessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions keep growing"
 
 // CheckNewSession returns an error if memory pressure forbids the connection to create a session.
 func (n *Conn) CheckNewSession() error {
@@ -206,10 +223,10 @@ func (n *Conn) CheckNewSession() error {
 	defer n.c.mu.Unlock()
 	cl := n.client.Load()
 	for _, r := range [...]Resource{Sessions, Connections} {
-		if cl == n.c.guard.refusedClient && cl.dominatedBy(r) {
+		if cl.refused[r] {
 			n.c.totals.RefusedRequests++
-			return disconnects.NewError(ReasonSessionRefused, "code", "client_memory_refused", "holder", cl.id.String(), "resource", r.String(),
-				"count", cl.held[r].Count, "bytes", cl.held[r].Bytes)
+			return disconnects.NewError(reasonSessionRefused, "code", "client_memory_refused", "holder", cl.id.String(),
+				"resource", r.String(), "count", cl.held[r].Count, "bytes", cl.held[r].Bytes)
 		}
 	}
 	return nil

@@ -52,9 +52,10 @@ func (h *ResourceUsage) bytes() (n int64) {
 	return n
 }
 
-// largest returns the resource that takes the most memory.
-func (h *ResourceUsage) largest() (largest Resource) {
-	for r := range resources {
+// largestEvictable returns the resource that takes the most memory, among those that closing a connection frees.
+func (h *ResourceUsage) largestEvictable() Resource {
+	largest := Watches
+	for _, r := range [...]Resource{Replies, Connections} {
 		if h[r].Bytes > h[largest].Bytes {
 			largest = r
 		}
@@ -62,25 +63,34 @@ func (h *ResourceUsage) largest() (largest Resource) {
 	return largest
 }
 
-// ReportUsage sets the connection's current usage of watches, ephemerals and unread replies.
-func (n *Conn) ReportUsage(watches, ephemerals, replies ResourceAmount) {
+// ReportUsage sets the connection's current usage of watches, ephemerals and unread replies, and how much it has
+// restored so far.
+func (n *Conn) ReportUsage(watches, ephemerals, replies ResourceAmount, restored Restored) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if n.closed || n.evicted {
 		return
 	}
-	h := n.held
+	h, now := n.held, time.Since(n.c.started)
 	replies.Bytes += n.shared
 	h[Watches], h[Ephemerals], h[Replies] = watches, ephemerals, replies
-	n.setHoldings(h, time.Since(n.c.started))
+	change := n.replaceHoldings(h)
+	n.watchPeak = max(n.watchPeak, watches.Bytes)
+	n.excuseRestored(restored, now)
+	n.c.heldChanged(change, now)
 }
 
 func (n *Conn) setHoldings(h ResourceUsage, now time.Duration) {
+	n.c.heldChanged(n.replaceHoldings(h), now)
+}
+
+// replaceHoldings sets the usage of the connection, updates that of its client, and returns the change in bytes.
+func (n *Conn) replaceHoldings(h ResourceUsage) int64 {
 	change := h
 	change.add(n.held, -1)
 	n.held = h
 	n.client.Load().held.add(change, 1)
-	n.c.heldChanged(change.bytes(), now)
+	return change.bytes()
 }
 
 // detached sums a client's disconnected sessions that expire in the same second. This server does not learn whether a

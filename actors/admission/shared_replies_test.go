@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"bytes"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,7 +8,7 @@ import (
 
 func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 	const size = 1000
-	c := pressured(30, new(bytes.Buffer))
+	c := newMemoryFixture(30).Controller
 	a, b, last := open(c, "10.0.0.1"), open(c, "10.0.0.2"), open(c, "10.0.0.3")
 	check := func(when string, want [3]int64) {
 		t.Helper()
@@ -20,7 +19,7 @@ func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 	for _, n := range []*Conn{a, a, b, b, last} {
 		n.HoldSharedReply("list", size)
 	}
-	a.ReportUsage(ResourceAmount{}, ResourceAmount{}, ResourceAmount{2, 1})
+	a.ReportUsage(ResourceAmount{}, ResourceAmount{}, ResourceAmount{2, 1}, Restored{})
 	check("all hold the list", [3]int64{size + 1, 0, 0})
 	a.ReleaseSharedReply("list")
 	check("the first has read one of two replies", [3]int64{size + 1, 0, 0})
@@ -37,10 +36,10 @@ func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 func TestSharedReply_OnlyDistinctUnreadChildListsCauseEviction(t *testing.T) {
 	for _, distinct := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			c, evicted := pressured(30, new(bytes.Buffer)), false
+			c, evicted := newMemoryFixture(30).Controller, false
 			for i := range 40 {
 				n, key := open(c, "10.0.0.1"), 0
-				n.SetHooks(Hooks{Evict: func(error) { evicted = true }})
+				n.SetHooks(Hooks{Evict: func(error, bool) { evicted = true }})
 				if time.Sleep(checkInterval); distinct {
 					key = i
 				}
@@ -55,9 +54,9 @@ func TestSharedReply_OnlyDistinctUnreadChildListsCauseEviction(t *testing.T) {
 
 func TestSharedReply_AllowsOneLargeGetChildrenWhenZnodesFillMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, evicted := pressured(90, new(bytes.Buffer)), false
+		c, evicted := newMemoryFixture(90).Controller, false
 		n := open(c, "10.0.0.1")
-		n.SetHooks(Hooks{Evict: func(error) { evicted = true }})
+		n.SetHooks(Hooks{Evict: func(error, bool) { evicted = true }})
 		time.Sleep(checkInterval)
 		if n.HoldSharedReply("first", 12e6); evicted {
 			t.Fatal("evicted for one list, want the client to be able to read it")

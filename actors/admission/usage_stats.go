@@ -120,7 +120,8 @@ func (c *Controller) Clients() []ClientUsage {
 		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[requests].perSecond, Writes: r[writes].perSecond,
 			Cost: r[cost].perSecond, BytesIn: r[bytesIn].perSecond, BytesOut: r[bytesOut].perSecond, MeanQueuedConns: r[waitSeconds].perSecond,
 			Connections: int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
-			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), RateLimit: int(cl.limit.Load()), RefusedForMemory: cl == c.guard.refusedClient})
+			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), RateLimit: int(cl.limit.Load()),
+			RefusedForMemory: slices.Contains(cl.refused[:], true)})
 	}
 	return all
 }

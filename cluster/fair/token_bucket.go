@@ -36,6 +36,16 @@ func (b *TokenBucket) Spend(cost float64, now time.Duration) {
 	}
 }
 
+// maxOverdraft is how long it may take to repay the debt that Overdraw leaves.
+const maxOverdraft = time.Minute
+
+// Overdraw takes tokens for a request that could not wait for them. It forgives the debt beyond maxOverdraft, which
+// would grow without bound while such requests alone exceed the limit.
+func (b *TokenBucket) Overdraw(cost float64, now time.Duration) {
+	b.Spend(cost, now)
+	b.tokens = max(b.tokens, -b.rate*maxOverdraft.Seconds())
+}
+
 func (b *TokenBucket) refill(now time.Duration) {
 	if now > b.updated {
 		b.tokens = min(b.tokens+b.rate*(now-b.updated).Seconds(), b.rate*burstTime.Seconds())

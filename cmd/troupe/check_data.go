@@ -43,8 +43,8 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	}
 	if v.LastZxid != 0 && cfg.MemoryFullAt > 0 {
 		refuseAt, evictAt := admission.MemoryThresholds(cfg.MemoryFullAt)
-		fmt.Fprintf(r.out, "From %d %% of the memory limit, the client that holds the most memory is refused new watches, ephemeral znodes and sessions; "+
-			"from %d %%, its connections are closed: see 'troupe help limits'.\n", refuseAt, evictAt)
+		fmt.Fprintf(r.out, "From %d %% of the memory limit, a client that leaks ephemeral znodes or sessions is refused new ones; "+
+			"from %d %%, a client that leaks watches is disconnected: see 'troupe help limits'.\n", refuseAt, evictAt)
 	}
 	if v.IncompleteCopyZxid != 0 {
 		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.IncompleteCopyZxid)

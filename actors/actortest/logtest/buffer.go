@@ -31,7 +31,7 @@ func (b *Buffer) String() string {
 // Contains reports whether the log contains a text.
 func (b *Buffer) Contains(text string) bool { return strings.Contains(b.String(), text) }
 
-// Entries decodes the log's lines. The test fails if a line is not a JSON object.
+// Entries decodes the log's lines. The test fails if a line is not a JSON object, or has a key twice.
 func (b *Buffer) Entries(t testing.TB) (entries []map[string]any) {
 	t.Helper()
 	for line := range strings.Lines(b.String()) {
@@ -39,7 +39,32 @@ func (b *Buffer) Entries(t testing.TB) (entries []map[string]any) {
 		if err := json.Unmarshal([]byte(line), &entry); err != nil {
 			t.Fatalf("log line %q is not JSON: %v", line, err)
 		}
+		if key := DuplicateKey(line); key != "" {
+			t.Errorf("log line %q has the key %q twice", line, key)
+		}
 		entries = append(entries, entry)
 	}
 	return entries
+}
+
+// DuplicateKey returns a key that a JSON log line has twice, or "" if there is none. Log collectors keep only one of
+// the values, or drop the line.
+func DuplicateKey(line string) string {
+	d := json.NewDecoder(strings.NewReader(line))
+	if token, err := d.Token(); err != nil || token != json.Delim('{') {
+		return ""
+	}
+	seen := make(map[string]bool)
+	for d.More() {
+		token, err := d.Token()
+		key, _ := token.(string)
+		if err != nil || d.Decode(new(json.RawMessage)) != nil {
+			return ""
+		}
+		if seen[key] {
+			return key
+		}
+		seen[key] = true
+	}
+	return ""
 }

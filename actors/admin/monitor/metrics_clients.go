@@ -35,9 +35,9 @@ var clientMetrics = []Metric{
 		func(t admission.Totals) int64 { return t.QueuedTime.Milliseconds() }),
 	ofClients(Counter, "client_throttled_ms", "time that connections have waited for a rate limit, in milliseconds",
 		func(t admission.Totals) int64 { return t.ThrottledTime.Milliseconds() }),
-	ofClients(Counter, "client_memory_refusals", "watches, ephemerals and sessions refused to the largest holder while memory was short",
+	ofClients(Counter, "client_memory_refusals", "ephemerals and sessions refused to leaking clients while memory was short",
 		func(t admission.Totals) int64 { return t.RefusedRequests }),
-	ofClients(Counter, "client_memory_evictions", "connections of the largest holder that were closed because memory was nearly full",
+	ofClients(Counter, "client_memory_evictions", "connections closed for a leak or for unread replies while memory was nearly full",
 		func(t admission.Totals) int64 { return t.EvictedConns }),
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -30,14 +29,14 @@ const maxOutstandingPerConn = 512
 
 // Reasons why the gateway refuses or disconnects clients.
 const (
-	tooManyOfAddress   disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
-	tooManyConnections disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
-	silentEvicted      disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
-	noDescriptors      disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
-	evicted            disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
-	cannotAccept       disconnects.Reason = "no client connections can be accepted at the moment"
-	rebuilding         disconnects.Reason = "connection closed: this server is reloading its data from disk"
-	failed             disconnects.Reason = "connection closed: the server failed while it processed this client's request"
+	reasonMaxClientCnxns    disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
+	reasonMaxCnxns          disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
+	reasonSilentEvicted     disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
+	reasonNoDescriptors     disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
+	reasonDescriptorEvicted disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
+	reasonAcceptFailed      disconnects.Reason = "no client connections can be accepted at the moment"
+	reasonReloading         disconnects.Reason = "connection closed: this server is reloading its data from disk"
+	reasonPanic             disconnects.Reason = "connection closed: the server failed while it processed this client's request"
 )
 
 // leaderWaitPeerTimeouts is how long clients wait for a new leader, in multiples of peerTimeout. An election takes at
@@ -78,12 +77,13 @@ type (
 	Ping struct{}
 	// AcceptInProcess adds a connection from within this process. Sent by the server.
 	AcceptInProcess struct{ Conn *InProcessConn }
-	// accepted carries a new connection from the accept goroutine. If its field evict is a valid IP address, one
-	// connection from that address must be closed to make room.
+	// accepted carries a new connection from the accept goroutine.
 	accepted struct {
-		conn  net.Conn
-		evict netip.Addr
+		conn       net.Conn
+		inOverflow bool // the connection has no slot yet
 	}
+	// evictConnectionOf closes one connection from an address, to make room for another. Sent by a connection's reader.
+	evictConnectionOf netip.Addr
 	// SetLimits replaces maxClientCnxns and maxCnxns. Sent by the server.
 	SetLimits struct{ PerAddress, Total int }
 	// caughtUp is a barrier from the accept goroutine: the actor closes the channel once it has handled all earlier
@@ -108,57 +108,36 @@ type Options struct {
 
 // Gateway is the actor that accepts clients.
 type Gateway struct {
-	o           Options
-	limits      *limits
-	silent      silent
-	listeners   []net.Listener
-	serve       *Serve // nil while the server does not serve
-	settings    *session.Settings
-	props       *actor.Props     // shared by all session actors
-	spawning    *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
-	next        watch.ConnID
-	releaseSlot func(*client)      // forgets a connection; may be called from any goroutine
-	sessions    map[string]*client // connections by the id of their actor's PID
-	pause       *pause             // nil unless writes are paused
-}
-
-// client is a connection and its actor.
-type client struct {
-	pid    *actor.PID
-	actor  *session.Session
-	id     watch.ConnID
-	conn   net.Conn
-	remote netip.Addr
-	since  time.Time
-	stats  *metrics.Connection
-	free   func(*client)
-	left   atomic.Bool
-}
-
-// silent reports whether the client has sent nothing yet.
-func (s *client) silent() bool { return !s.left.Load() && s.stats.Received.Load() == 0 }
-
-// leave frees the connection's slot in the connection limits. It is idempotent.
-func (s *client) leave() {
-	if !s.left.Swap(true) {
-		s.free(s)
-	}
+	o         Options
+	limits    *limits
+	silent    silent
+	listeners []net.Listener
+	serve     *Serve // nil while the server does not serve
+	settings  *session.Settings
+	props     *actor.Props     // shared by all session actors
+	spawning  *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
+	next      watch.ConnID
+	overflow  overflow
+	sessions  map[string]*client // connections by the id of their actor's PID
+	pause     *pause             // nil unless writes are paused
 }
 
 // New returns the actor.
 func New(o Options) *Gateway {
-	g := &Gateway{o: o, limits: newLimits(o.Config.MaxClientCnxns, o.Config.MaxCnxns, MaxClientSockets(o.Config)), silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client),
-		settings: &session.Settings{SharedLimits: session.NewSharedLimits(o.Admission),
-			MaxOutstanding: maxOutstandingPerConn, MaxFrameBytes: o.Config.JuteMaxBuffer, ConnectTimeout: o.Config.SessionlessTimeout,
-			Limits: connection.Limits{MaxLeaderWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(o.Config), MinSessionTimeout: o.Config.MinSessionTimeout, MaxSessionTimeout: o.Config.MaxSessionTimeout,
-				RequiredAuthSchemes: o.Config.Secure.Login.Required,
-				LocalSessions:       o.Config.UsesLocalSessions(), UpgradeSessions: o.Config.UpgradeSessions, LinearizableReads: o.Config.LinearizableReads},
-			Auth:            authenticator(o.Config, o.Log),
-			FourLetterWords: o.FourLetterWords, Metrics: o.Metrics, Log: o.Log, DisconnectLog: disconnects.New(o.Log)}}
-	g.releaseSlot = func(s *client) {
-		g.limits.leave(s.remote)
-		g.silent.forget(s.remote)
-		g.o.Metrics.RemoveConnection(uint64(s.id))
+	cfg := o.Config
+	g := &Gateway{o: o, limits: newLimits(cfg.MaxClientCnxns, cfg.MaxCnxns, MaxClientSockets(cfg)),
+		silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
+	g.settings = &session.Settings{
+		Limits: connection.Limits{
+			MaxLeaderWait: leaderWaitPeerTimeouts * cfg.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(cfg),
+			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
+			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
+			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
+		},
+		SharedLimits: session.NewSharedLimits(o.Admission), MaxOutstanding: maxOutstandingPerConn,
+		MaxFrameBytes: cfg.JuteMaxBuffer, ConnectTimeout: cfg.SessionlessTimeout,
+		Auth: authenticator(cfg, o.Log), FourLetterWords: o.FourLetterWords,
+		Metrics: o.Metrics, Log: o.Log, DisconnectLog: disconnects.New(o.Log),
 	}
 	g.props = supervise.Props(o.Log, "session", func() actor.Actor { return g.spawning })
 	return g
@@ -169,6 +148,8 @@ func (g *Gateway) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *accepted:
 		g.onAccepted(c, m)
+	case evictConnectionOf:
+		g.evictNewest(c, netip.Addr(m))
 	case caughtUp:
 		close(m)
 	case *SetLimits:
@@ -193,7 +174,7 @@ func (g *Gateway) Receive(c actor.Context) {
 		}
 	case *StopServing:
 		g.serve, g.pause = nil, nil
-		why := error(disconnects.NewError(rebuilding))
+		why := error(disconnects.NewError(reasonReloading))
 		if m.ShuttingDown {
 			why = errStopping
 		}
@@ -242,8 +223,7 @@ func (g *Gateway) open(c actor.Context) {
 	}
 }
 
-// listen accepts connections in a goroutine until the listener is closed. A connection over a
-// limit is closed at once, without an answer.
+// listen accepts connections in a goroutine until the listener is closed.
 func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 	self, root := c.Self(), c.ActorSystem().Root
 	go func() {
@@ -254,18 +234,13 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 			conn, err := ln.Accept()
 			switch {
 			case err == nil:
-				evict, refusal := g.admit(tlsserver.RemoteAddr(conn).Addr())
-				if refusal != nil {
-					g.o.Metrics.RejectedConnections.Add(1)
-					g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(conn), refusal)
-					_ = conn.Close() // the connection was not used
-					continue
+				if m := g.screen(conn); m != nil {
+					root.Send(self, m)
 				}
-				root.Send(self, &accepted{conn, evict})
 			case errors.Is(err, net.ErrClosed):
 				return
 			case isRetryable(err):
-				g.settings.DisconnectLog.Add(netip.AddrPort{}, disconnects.NewError(cannotAccept, "error", err.Error()))
+				g.settings.DisconnectLog.Add(netip.AddrPort{}, disconnects.NewError(reasonAcceptFailed, "error", err.Error()))
 				time.Sleep(10 * time.Millisecond) // wait for other connections to close
 			default:
 				root.Send(self, &listenerFailed{fmt.Errorf("cannot accept client connections: %w", err)})
@@ -275,44 +250,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 	}()
 }
 
-// admit counts a new connection against the limits. At a limit it first evicts a connection that has sent nothing, so
-// that silent connections can't lock clients out.
-func (g *Gateway) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Error) {
-	if evict, refusal = g.limits.admit(ip); refusal == nil {
-		return evict, nil
-	}
-	over := g.silent.oldest(ip, refusal.Reason == tooManyConnections, time.Now())
-	if over == nil {
-		return evict, refusal
-	}
-	g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(over.conn), disconnects.NewError(silentEvicted))
-	over.leave()
-	_ = over.conn.Close() // the evicted connection has sent nothing
-	return g.limits.admit(ip)
-}
-
-// evict closes the newest connection of an address. Its older ones are more likely to be in use.
-func (g *Gateway) evict(c actor.Context, address netip.Addr) {
-	var newest *client
-	count := 0
-	for _, s := range g.sessions {
-		if s.remote != address || s.left.Load() {
-			continue
-		}
-		if count++; newest == nil || s.id > newest.id {
-			newest = s
-		}
-	}
-	if newest != nil {
-		newest.leave()
-		c.Send(newest.pid, &session.Close{Reason: disconnects.NewError(evicted, "code", "descriptors_evicted", "connections", count)})
-	}
-}
-
 func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
-	if m.evict.IsValid() {
-		g.evict(c, m.evict)
-	}
 	g.next++
 	remote := tlsserver.RemoteAddr(m.conn)
 	socket := m.conn
@@ -326,14 +264,27 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	if tc, ok := socket.(*net.TCPConn); ok {
 		_ = tc.SetKeepAlive(g.o.Config.TCPKeepAlive)
 	}
-	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.AddConnection(uint64(g.next), remote), free: g.releaseSlot}
-	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.leave, ID: g.next, Identities: identities,
+	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), gateway: g,
+		stats: g.o.Metrics.AddConnection(uint64(g.next), remote)}
+	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
 		RemoteIP: tlsserver.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil {
 		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
 	}
-	g.silent.add(s)
+	if m.inOverflow {
+		s.slot.Store(slotPending)
+		self, root := c.Self(), c.ActorSystem().Root
+		o.ClaimSlot = func() error {
+			evict, err := g.claimSlot(s)
+			if evict.IsValid() {
+				root.Send(self, evictConnectionOf(evict))
+			}
+			return err
+		}
+	} else {
+		g.silent.add(s)
+	}
 	s.actor = session.New(o)
 	g.spawning = s.actor
 	s.pid = c.SpawnPrefix(g.props, "session")
@@ -345,7 +296,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 func (g *Gateway) forget(who *actor.PID) {
 	if s := g.sessions[who.Id]; s != nil {
 		delete(g.sessions, who.Id)
-		s.leave()
+		s.releaseSlot()
 	}
 }
 
@@ -354,7 +305,7 @@ func (g *Gateway) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if s := g.sessions[m.Child.Id]; s != nil {
 		g.forget(m.Child)
 		s.actor.ReleaseAfterPanic()
-		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(failed))
+		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(reasonPanic))
 		_ = s.conn.Close() // the connection may be closed already
 	}
 	c.Stop(m.Child)

@@ -24,10 +24,11 @@ func (c *InProcessConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c
 func (g *Gateway) onAcceptInProcess(c actor.Context, m *AcceptInProcess) {
 	evict, refusal := g.limits.admit(m.Conn.ClientAddr.Addr())
 	if refusal != nil {
-		g.o.Metrics.RejectedConnections.Add(1)
-		g.settings.DisconnectLog.Add(m.Conn.ClientAddr, refusal)
-		_ = m.Conn.Close() // the connection was not used
+		g.refuse(m.Conn, refusal)
 		return
 	}
-	g.onAccepted(c, &accepted{m.Conn, evict})
+	if evict.IsValid() {
+		g.evictNewest(c, evict)
+	}
+	g.onAccepted(c, &accepted{conn: m.Conn})
 }

@@ -40,19 +40,44 @@ func (l *limits) set(perIP, total int) {
 func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch {
-	case l.perIP > 0 && l.byIP[ip] >= l.perIP:
-		return evict, disconnects.NewError(tooManyOfAddress, "maxClientCnxns", l.perIP)
-	case l.total > 0 && l.open >= l.total:
-		return evict, disconnects.NewError(tooManyConnections, "maxCnxns", l.total)
-	case l.sockets > 0 && l.open >= l.sockets:
-		if evict = l.largest(); l.byIP[evict] < l.byIP[ip]+2 || l.open >= l.sockets+maxEvicting {
-			return netip.Addr{}, disconnects.NewError(noDescriptors, "code", "descriptors_refused", "connections", l.byIP[ip], "max_connections", l.sockets)
+	refusal = l.exceeded(ip)
+	if refusal != nil {
+		if refusal.Reason != reasonNoDescriptors {
+			return netip.Addr{}, refusal
+		}
+		evict = l.largest()
+		if l.byIP[evict] < l.byIP[ip]+2 || l.open >= l.sockets+maxEvicting {
+			return netip.Addr{}, refusal
 		}
 	}
 	l.open++
 	l.byIP[ip]++
 	return evict, nil
+}
+
+// takeFreeSlot counts a new connection if that exceeds no limit. Otherwise it returns an error that names the limit.
+func (l *limits) takeFreeSlot(ip netip.Addr) *disconnects.Error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	refusal := l.exceeded(ip)
+	if refusal == nil {
+		l.open++
+		l.byIP[ip]++
+	}
+	return refusal
+}
+
+// exceeded returns the limit that one more connection from an address would exceed, or nil.
+func (l *limits) exceeded(ip netip.Addr) *disconnects.Error {
+	switch {
+	case l.perIP > 0 && l.byIP[ip] >= l.perIP:
+		return disconnects.NewError(reasonMaxClientCnxns, "maxClientCnxns", l.perIP)
+	case l.total > 0 && l.open >= l.total:
+		return disconnects.NewError(reasonMaxCnxns, "maxCnxns", l.total)
+	case l.sockets > 0 && l.open >= l.sockets:
+		return disconnects.NewError(reasonNoDescriptors, "code", "descriptors_refused", "connections", l.byIP[ip], "max_connections", l.sockets)
+	}
+	return nil
 }
 
 // largest returns the address with the most connections.

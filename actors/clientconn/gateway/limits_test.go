@@ -78,8 +78,8 @@ func TestLimits_AddressWithMostConnectionsIsEvictedFirst(t *testing.T) {
 		}
 		l.leave(leaker)
 	}
-	if _, refusal := l.admit(other); refusal == nil || refusal.Reason != noDescriptors {
-		t.Errorf("refusal at equal shares = %v, want %q", refusal, noDescriptors)
+	if _, refusal := l.admit(other); refusal == nil || refusal.Reason != reasonNoDescriptors {
+		t.Errorf("refusal at equal shares = %v, want %q", refusal, reasonNoDescriptors)
 	}
 }
 

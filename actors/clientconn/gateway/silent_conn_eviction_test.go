@@ -14,14 +14,14 @@ func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 	a, b := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	s, now := silent{byIP: make(map[netip.Addr][]*client)}, time.Now()
 	come := func(ip netip.Addr, ago time.Duration) *client {
-		c := &client{remote: ip, since: now.Add(-ago), stats: &metrics.Connection{}, free: func(*client) {}}
+		c := &client{remote: ip, since: now.Add(-ago), stats: &metrics.Connection{}}
 		s.add(c)
 		return c
 	}
 	spoken, first, other, gone, second := come(a, 9*time.Second), come(a, 4*time.Second), come(b, 5*time.Second), come(a, 3*time.Second), come(a, 2*time.Second)
 	come(a, silenceGrace/2)
 	spoken.stats.Received.Add(1)
-	gone.leave()
+	gone.slot.Store(slotReleased)
 	for _, c := range []struct {
 		ip    netip.Addr
 		ofAll bool
@@ -32,12 +32,12 @@ func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 			t.Errorf("of %v, of all %v: %+v, want %+v", c.ip, c.ofAll, got, c.want)
 		}
 		if got != nil {
-			got.leave()
+			got.slot.Store(slotReleased)
 		}
 	}
 	for _, list := range s.byIP {
 		for _, c := range list {
-			c.leave()
+			c.slot.Store(slotReleased)
 		}
 	}
 	for _, ip := range []netip.Addr{a, b} {

@@ -4,7 +4,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"time"
 
 	"troupe/actors/admission"
@@ -30,44 +29,42 @@ func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (
 	b := r.describe(m)
 	b.ReplyCost = (b.Requests - b.Writes) * perReply / fair.UnitBytes
 	a, ok := w.Admit(b, at)
+	if ok && a.Overdue {
+		m.Frames, m.ExtraOps = frames[:1:1], max(wire.Cost(frames[0].Request)-1, 0)
+		w.ReleaseCredits(n + extra - 1 - m.ExtraOps)
+		b = r.describe(m)
+		b.Urgent = true
+		_, ok = w.Admit(b, time.Now())
+	}
 	if !ok {
 		return nil, net.ErrClosed
 	}
 	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.all.PathSamplingInterval())
-	if a.ThrottledFor > 0 {
-		m.ReceivedAt = time.Now() // time spent in a configured rate limit must not count as server latency
-	} else if !r.silent && large == nil {
-		r.throttled = time.Time{}
+	if b.Writes > 0 {
+		r.checkEphemerals(m.Frames)
 	}
+	if a.ThrottledFor > 0 || a.Overdue {
+		m.ReceivedAt = time.Now() // time spent in a configured rate limit must not count as server latency
+	}
+	r.lastAdmitted = m.ReceivedAt
 	if a.QueuedFor > 0 {
-		r.onWait(time.Now(), false) // keep the session alive here too: many short waits can add up to its timeout
+		r.lastAdmitted = time.Now()
+		r.onWait(r.lastAdmitted, false) // keep the session alive here too: many short waits can add up to its timeout
 	}
 	return m, nil
 }
 
-// describe summarizes a batch of requests for admission control. It also marks the requests that are refused because
-// the client holds too much memory in watches or ephemerals.
+// describe summarizes a batch of requests for admission control.
 func (r *reader) describe(m *Frames) admission.Batch {
-	w := r.window
-	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps, AnsweredLocally: !r.linearizable, AlreadyRateLimited: m.LargeBytes > 0}
-	noWatches := w.IsRefusedForMemory(admission.Watches)
+	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps,
+		AnsweredLocally: !r.linearizable, AlreadyRateLimited: m.LargeBytes > 0}
 	for i := range m.Frames {
 		f := &m.Frames[i]
 		b.Bytes += len(f.Body) + frameBytes
-		switch {
-		case f.Op.IsWrite():
+		if f.Op.IsWrite() {
 			b.Writes, b.AnsweredLocally = b.Writes+1, false
-			if wire.CreatesEphemeral(f.Request) {
-				size := int64(len(f.Body) / max(wire.Cost(f.Request), 1))
-				w.ephemeralBytes.Store(max(size, (7*w.ephemeralBytes.Load()+size)/8))
-				f.OverMemoryLimit = w.IsRefusedForMemory(admission.Ephemerals)
-			}
-		default:
+		} else {
 			b.AnsweredLocally = b.AnsweredLocally && answeredAtOnce(f.Request)
-			f.OverMemoryLimit = noWatches && setsWatch(f.Request)
-		}
-		if f.OverMemoryLimit {
-			w.CountMemoryRefusal()
 		}
 	}
 	switch m.Frames[0].Op {
@@ -75,6 +72,24 @@ func (r *reader) describe(m *Frames) admission.Batch {
 		b.IsControlRequest = len(m.Frames) == 1 && m.LargeBytes == 0
 	}
 	return b
+}
+
+// checkEphemerals notes the size of the requests that create ephemerals, and marks them as refused if the client is
+// leaking ephemerals.
+func (r *reader) checkEphemerals(frames []connection.Frame) {
+	w := r.window
+	for i := range frames {
+		f := &frames[i]
+		if !f.Op.IsWrite() || !wire.CreatesEphemeral(f.Request) {
+			continue
+		}
+		size := int64(len(f.Body) / max(wire.Cost(f.Request), 1))
+		w.ephemeralBytes.Store(max(size, (7*w.ephemeralBytes.Load()+size)/8))
+		f.OverMemoryLimit = w.RefusesEphemerals()
+		if f.OverMemoryLimit {
+			w.CountMemoryRefusal()
+		}
+	}
 }
 
 // answeredAtOnce reports whether the tree actor answers a read immediately, without waiting for the leader or for a
@@ -85,26 +100,6 @@ func answeredAtOnce(q wire.Request) bool {
 		return false
 	}
 	return true
-}
-
-// setsWatch reports whether a request adds a watch, and so may be refused when memory is short. A setWatches request
-// does not count: clients ignore its result, and would wait for events that never come.
-func setsWatch(q wire.Request) bool {
-	switch q := q.(type) {
-	case *wire.Exists:
-		return q.Watch
-	case *wire.GetData:
-		return q.Watch
-	case *wire.GetChildren:
-		return q.Watch
-	case *wire.ListChildren:
-		return q.Watch
-	case *wire.MultiRead:
-		return slices.ContainsFunc(q.Ops, setsWatch)
-	case *wire.AddWatch:
-		return true
-	}
-	return false
 }
 
 // admitSession blocks until admission control lets the client create a session. It is not called for a client that

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree"
 	"troupe/actors/telemetry/disconnects"
@@ -99,6 +100,17 @@ func (s *Session) onReadFailed(m *ReadFailed, do []connection.Effect) []connecti
 	}
 	s.readErr = m.Err
 	return s.conn.OnClientClosed(do)
+}
+
+// onEvicted closes the connection of a client that fills the server's memory.
+func (s *Session) onEvicted(c actor.Context, m *evicted) {
+	if admission.IsBacklogEviction(m.reason) {
+		s.o.Metrics.SlowReadersClosed.Add(1)
+	}
+	if m.endSession {
+		s.do(c, s.conn.Expire(nil))
+	}
+	s.stop(c, m.reason)
 }
 
 // finish ends the connection once the socket has accepted everything that was written.

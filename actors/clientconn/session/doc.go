@@ -22,16 +22,17 @@
 //	              frames share 32 MiB: a quarter for fast clients, the rest for slow ones.
 //	output        256 KiB encoded. Up to 4 MiB of replies wait to be encoded, plus the replies to requests that
 //	              are in flight by then. They share data and child lists with the tree.
-//	events        65536, plus the largest single burst
+//	events        charged to the client, which package admission evicts if they fill the memory
 //	identities    8 KiB
 //	handshake     1 KiB for the connect request
 //
-// When a bound is reached, the server stops reading from the client. A client is disconnected if it has too many events
-// or identities, or reads nothing for 30 seconds.
+// When a bound is reached, the server stops reading from the client. A client is disconnected if it has too many
+// identities, or reads nothing for its session timeout, and at least 30 seconds.
 //
-// A client on a slow network may take as long as it needs to send a large frame (partial_frames.go). Its pings are stuck
-// behind that frame, so arriving data keeps its session alive, and the server sends ping replies unprompted. The same
-// holds while requests wait for admission (liveness.go).
+// No limit shows a client anything that Apache ZooKeeper could not: only delay, a closed connection, an expired session
+// or a failed write. Each request gets exactly one reply. A client whose pings are stuck behind a slow upload
+// (partial_frames.go) or behind throttled requests (liveness.go) keeps its session as long as it makes progress.
+// pings.go has the one exception to the order of replies.
 //
 // ClickHouse can negotiate 64-bit xids, compression and tracing in its connect request (clickhouse_dialect.go). Its
 // reader then reads through a translating connection, which needs a goroutine and a buffer even when idle.

@@ -41,15 +41,22 @@ func (r *reader) handshake() error {
 	r.consume(wordSize + n)
 	m := &ConnectFrame{Frame: hello}
 	if q, err := wire.DecodeConnectRequest(hello); err == nil { // the actor handles errors
+		if r.claimSlot != nil {
+			if err := r.claimSlot(); err != nil {
+				return err
+			}
+		}
 		if q.Dialect != (wire.Dialect{}) {
 			r.useDialect(q.Dialect)
 		}
 		if q.Session == 0 {
-			if m.Grant, err = r.admitSession(); err != nil {
+			m.Grant, err = r.admitSession()
+			if err != nil {
 				return err
 			}
 		}
 	}
+	r.lastAdmitted = time.Now()
 	r.send(m)
 	return r.conn.SetReadDeadline(time.Time{})
 }

@@ -1,9 +1,14 @@
 package session
 
-import "time"
+import (
+	"time"
+
+	"troupe/actors/admission"
+)
 
 // While the reader waits for admission control, the client's pings are stuck behind its other requests. The reader then
-// reports the client alive on its behalf, and the actor sends ping replies unprompted.
+// reports the client alive on its behalf. And since client libraries drop a connection that stays silent, one request is
+// admitted after maxSilence, whatever the rate limit and the fair queue say.
 //
 // This must not keep the session and locks of a frozen client alive, since its backlog could take hours under a rate
 // limit. But silence does not prove that a client is dead: the C library sends no pings while it has requests
@@ -14,33 +19,45 @@ import "time"
 // control may be keeping it from sending.
 const blockedBytes = 32 << 10
 
+// maxSilence returns how long a client with a request pending may be left without a reply. The least patient libraries
+// are kazoo, which waits a little less than a third of the session timeout, and Rust's zookeeper-client with two fifths.
+func maxSilence(sessionTimeout time.Duration) time.Duration { return sessionTimeout / 5 }
+
 // liveness tracks whether a client is still sending data while its requests wait for admission control.
 type liveness struct {
 	received     int64     // bytes read from the connection
 	seen         int64     // total bytes that had been read or were readable at the last check
 	lastReceived time.Time // when new bytes last arrived
-	throttled    time.Time // when the client began to be rate-limited continuously; zero if its last batch was not
+	lastAdmitted time.Time // when the connect request or the latest batch was admitted
 	silent       bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
 // onWait is called periodically while requests wait for admission control (admission.Hooks.OnWaiting). It keeps the
-// session alive, and returns true if the rate limit should be waived because the client has gone silent.
-func (r *reader) onWait(now time.Time, rateLimited bool) (waive bool) {
-	if rateLimited && r.throttled.IsZero() {
-		r.throttled = now
-	}
+// session alive, and decides whether they go on waiting.
+func (r *reader) onWait(now time.Time, rateLimited bool) admission.WaitDecision {
 	due := now.Sub(r.aliveSentAt) >= aliveInterval
 	if rateLimited && (due || r.silent) {
 		r.silent = r.isSilent(now)
 	}
 	if due {
-		m := &ClientAlive{At: now, WaitingSince: r.last}
-		if r.aliveSentAt = now; !r.throttled.IsZero() {
-			m.WaitingSince = r.throttled
-		}
-		r.send(m)
+		r.aliveSentAt = now
+		r.send(&ClientAlive{At: now})
 	}
-	return r.silent
+	timeout := r.sessionTimeout()
+	switch {
+	case rateLimited && r.silent:
+		return admission.WaiveLimit
+	case timeout == 0 || now.Sub(r.lastAdmitted) < maxSilence(timeout):
+		return admission.KeepWaiting
+	case !rateLimited && r.stats.Outstanding.Load() > 0: // the server is slow, and one more request would not get a reply sooner
+		return admission.KeepWaiting
+	}
+	return admission.Overdue
+}
+
+// sessionTimeout returns 0 until the client has its session.
+func (r *reader) sessionTimeout() time.Duration {
+	return time.Duration(r.stats.Timeout.Load()) * time.Millisecond
 }
 
 func (r *reader) isSilent(now time.Time) bool {
@@ -48,6 +65,6 @@ func (r *reader) isSilent(now time.Time) bool {
 	if arrived := r.received + unread; !ok || arrived != r.seen || unread >= blockedBytes {
 		r.seen, r.lastReceived = arrived, now
 	}
-	timeout := time.Duration(r.stats.Timeout.Load()) * time.Millisecond
+	timeout := r.sessionTimeout()
 	return timeout > 0 && now.Sub(r.lastReceived) > timeout*2/3
 }

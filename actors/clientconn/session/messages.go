@@ -31,12 +31,9 @@ type (
 		Grants     [2]admission.Grant // admission capacity held until all requests are answered: [0] for the batch, [1] for a large request's bytes
 		sample     pathSample
 	}
-	// ClientAlive keeps the session from expiring while the client's requests wait for admission control or arrive
-	// slowly.
-	ClientAlive struct {
-		At           time.Time
-		WaitingSince time.Time // since when its requests have been waiting for admission; zero if they are not
-	}
+	// ClientAlive keeps the session from expiring while the client's pings cannot be read: its requests wait for admission
+	// control or arrive slowly, or it is reading a backlog of replies.
+	ClientAlive struct{ At time.Time }
 	// ReadFailed reports a read error or EOF.
 	ReadFailed struct{ Err error }
 	// SocketWritten reports that the background writer has written all pending output to the socket, or has failed.
@@ -74,6 +71,13 @@ type (
 	// authDelayElapsed is the timer message that ends the delay of the reply to a failed authentication
 	// (connection.DelayAuthReply).
 	authDelayElapsed struct{}
+	// pingOverdue is the timer message on which a stuck ping is answered.
+	pingOverdue struct{}
+	// evicted is admission control's decision to close the connection, and perhaps to end its session.
+	evicted struct {
+		reason     error
+		endSession bool
+	}
 	// writeTurn is the fair scheduler's permission for the actor to write queued replies to the socket.
 	writeTurn struct{ grant admission.Grant }
 )

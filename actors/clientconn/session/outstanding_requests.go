@@ -100,6 +100,9 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 		last = &m.Replies[i]
 	}
 	s.o.Stats.LastZxid.Store(uint64(last.Zxid))
+	if int64(last.Zxid) > 0 { // some replies carry 0 or -1
+		s.pings.zxid = last.Zxid
+	}
 	s.o.Stats.Outstanding.Add(int64(-n))
 	s.unwritten += n
 	for all := n; n > 0 && len(s.outstanding) > 0; {

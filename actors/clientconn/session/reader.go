@@ -32,6 +32,7 @@ type reader struct {
 	conn           net.Conn
 	send           func(any)
 	window         *FlowWindow
+	claimSlot      func() error // see Options.ClaimSlot
 	maxFrame       int
 	connectTimeout time.Duration         // timeout for receiving the connect request
 	raw            syscall.RawConn       // nil if the connection has no file descriptor
@@ -60,7 +61,7 @@ type reader struct {
 func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
 	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrameBytes, connectTimeout: o.ConnectTimeout, size: initialBuffer}
 	r.try = r.attempt
-	r.stats, r.linearizable = o.Stats, o.LinearizableReads
+	r.stats, r.linearizable, r.claimSlot = o.Stats, o.LinearizableReads, o.ClaimSlot
 	socket := o.Conn
 	if s, ok := o.Conn.(*tlsserver.Conn); ok {
 		r.secure, socket = s, s.Socket()

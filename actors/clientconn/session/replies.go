@@ -16,11 +16,6 @@ import (
 
 var encoders = sync.Pool{New: func() any { return new(wire.Encoder) }}
 
-// maxQueue is the number of replies and watch events that may be queued before a client that does not read is
-// disconnected. Only watch events can reach this limit, since flow control bounds the replies. The largest single
-// delivery does not count, because one transaction can fire a million events.
-const maxQueue = 1 << 16
-
 // bytesPerCredit is the number of reply bytes that count as one more outstanding request for flow control. With a limit
 // of 512 requests, the server stops reading from a client that has 4 MiB of unread replies.
 const bytesPerCredit = 8 << 10
@@ -28,7 +23,8 @@ const bytesPerCredit = 8 << 10
 // turnBytes is how many bytes a connection may write each time that the fair scheduler selects it.
 const turnBytes = admission.MaxBatchCost * fair.UnitBytes
 
-// deliver sends the client its replies and events, in the tree's order.
+// deliver sends the client its replies and events, in the tree's order. Flow control bounds the replies that wait
+// for the client. The events are charged to it, and admission control evicts it if they fill the memory.
 func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	replies, bytes, extra := 0, 0, 0
 	for i := range m.Replies {
@@ -50,15 +46,12 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		s.window.ChargeCredits(extra)
 		s.unwritten += extra
 	}
-	if m.ResourceUsage != s.held.tree {
-		s.held.tree, s.held.changed = m.ResourceUsage, true
-	}
-	if s.queue == nil {
-		s.queue = m.Replies
+	s.updateTreeUsage(m.ResourceUsage)
+	if unsent := s.pings.withoutAnswered(m.Replies); s.queue == nil {
+		s.queue = unsent
 	} else {
-		s.queue = append(s.queue, m.Replies...)
+		s.queue = append(s.queue, unsent...)
 	}
-	s.burst = max(s.burst, len(m.Replies))
 	budget := maxPooledBuffer // bytes that may be written without waiting for the fair scheduler
 	for _, g := range done {
 		budget += g.PrepaidBytes()
@@ -74,10 +67,6 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		budget = 0
 	}
 	s.send(c, budget, done...)
-	if len(s.queue) > maxQueue+s.burst {
-		s.o.Metrics.SlowReadersClosed.Add(1)
-		s.stop(c, disconnects.NewError(unread))
-	}
 }
 
 // requestWriteTurn asks the fair scheduler for permission to write if the server is under contention, and reports whether the
@@ -118,7 +107,7 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 		return // the connection has ended, which releases all grants
 	}
 	if len(s.queue) == 0 {
-		s.queue, s.burst = nil, 0
+		s.queue = nil
 	}
 	s.window.ChargeBytesAndRelease(written, done...)
 	s.returnCredits()

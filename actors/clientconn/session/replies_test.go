@@ -3,31 +3,36 @@ package session
 import (
 	"io"
 	"slices"
-	"strings"
 	"testing"
 
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
 )
 
-// TestSession_DeliversAllEventsOfALargeTransaction: a client gets all events of one transaction, even if they exceed the event limit
-// and the socket buffer. It is disconnected if it leaves the events of several such transactions unread.
-func TestSession_DeliversAllEventsOfALargeTransaction(t *testing.T) {
-	client, asked, tell := resumed(t)
+// TestSession_QueuesAnyNumberOfEventsWhileMemoryIsFree delivers far more events than the socket holds before the client
+// starts to read.
+func TestSession_QueuesAnyNumberOfEventsWhileMemoryIsFree(t *testing.T) {
+	const transactions, eventsEach = 300, 1000
+	client, _, tell := resumed(t)
 	var frame wire.Encoder
-	event := wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{Path: "/" + strings.Repeat("x", 500)}}
+	event := wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{Path: "/tables/segment-of-an-ordinary-length"}}
 	frame.ReplyFrame(&event)
-	record := func() any { return &responder.Deliver{Replies: slices.Repeat([]wire.Reply{event}, 2*maxQueue)} }
-
-	tell(record())
-	want := int64(2 * maxQueue * frame.Len())
+	for range transactions {
+		tell(&responder.Deliver{Replies: slices.Repeat([]wire.Reply{event}, eventsEach)})
+	}
+	want := int64(transactions * eventsEach * frame.Len())
 	if n, err := io.CopyN(io.Discard, client, want); err != nil {
 		t.Fatalf("the client gets %d of %d bytes: %v", n, want, err)
 	}
+}
 
-	for range 3 {
-		tell(record())
+func TestSession_OneLargeEphemeralDoesNotInflateTheOthers(t *testing.T) {
+	s := &Session{creates: true, window: testWindow(1, testShared(1, 1, 1<<25))}
+	s.window.ephemeralBytes.Store(50)
+	s.updateTreeUsage(responder.ResourceUsage{Ephemerals: 1000})
+	s.window.ephemeralBytes.Store(500_000)
+	s.updateTreeUsage(responder.ResourceUsage{Ephemerals: 1001})
+	if got, want := s.held.ephemerals.Bytes, int64(1000*50+500_000+1001*ephemeralOverhead); got != want {
+		t.Errorf("the ephemerals are charged %d bytes, want %d", got, want)
 	}
-	must[*tree.Detach](t, asked)
 }

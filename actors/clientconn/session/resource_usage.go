@@ -19,10 +19,36 @@ const (
 
 // connUsage tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
 type connUsage struct {
-	tree       responder.ResourceUsage
-	counted    int // number of queued replies whose size is already included in queueBytes
-	queueBytes int
-	changed    bool // the usage has changed since it was last reported to admission control
+	tree                   responder.ResourceUsage
+	counted                int // number of queued replies whose size is already included in queueBytes
+	queueBytes             int
+	ephemerals             admission.ResourceAmount
+	restoredEphemeralBytes int64 // the memory of the ephemerals that a resumed session had at its first reply
+	hasTreeUsage           bool  // the tree has reported the connection's usage
+	changed                bool  // the usage has changed since it was last reported to admission control
+}
+
+// updateTreeUsage records the tree's count of the connection's watches and ephemerals. New ephemerals are charged at
+// the size of the recent create requests, and deleted ones are credited at the average size.
+func (s *Session) updateTreeUsage(u responder.ResourceUsage) {
+	h := &s.held
+	first := !h.hasTreeUsage
+	h.hasTreeUsage = true
+	if u == h.tree {
+		return
+	}
+	h.tree, h.changed = u, true
+	e, count := &h.ephemerals, int64(u.Ephemerals)
+	switch {
+	case first && !s.creates:
+		e.Bytes = count * ephemeralOverhead
+		h.restoredEphemeralBytes = e.Bytes
+	case count >= e.Count:
+		e.Bytes += (count - e.Count) * (s.window.ephemeralBytes.Load() + ephemeralOverhead)
+	default:
+		e.Bytes = e.Bytes / e.Count * count
+	}
+	e.Count = count
 }
 
 // longList returns the size of a reply's child list, and a key that is the same for all replies that share the list's
@@ -92,8 +118,7 @@ func (s *Session) report() {
 		}
 	}
 	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed
-	ephemerals := int64(h.tree.Ephemerals)
-	s.window.ReportUsage(admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes},
-		admission.ResourceAmount{Count: ephemerals, Bytes: ephemerals * (s.window.ephemeralBytes.Load() + ephemeralOverhead)},
-		admission.ResourceAmount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))})
+	watches := admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes}
+	replies := admission.ResourceAmount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))}
+	s.window.ReportUsage(watches, h.ephemerals, replies, admission.Restored{Watches: h.tree.RestoredWatchBytes, Ephemerals: h.restoredEphemeralBytes})
 }

@@ -2,7 +2,6 @@ package session
 
 import (
 	"bytes"
-	"encoding/binary"
 	"io"
 	"net/netip"
 	"strings"
@@ -132,33 +131,6 @@ func TestSession_DisconnectsIfLeaderAndLocalStateDisagreeOnExpiry(t *testing.T) 
 	tell(&responder.SessionGone{})
 	if b, err := io.ReadAll(client); err != nil || len(b) > 0 {
 		t.Errorf("got %x, %v; want a close without a reply", b, err)
-	}
-}
-
-// TestSession_AnswersPingsWhileAWriteIsPending: pings are answered during a slow write, so that the client does not time out.
-func TestSession_AnswersPingsWhileAWriteIsPending(t *testing.T) {
-	client, asked, _ := resumed(t)
-	frame := func() []byte {
-		t.Helper()
-		b := make([]byte, 4)
-		if _, err := io.ReadFull(client, b); err != nil {
-			t.Fatal(err)
-		}
-		b = make([]byte, binary.BigEndian.Uint32(b))
-		if _, err := io.ReadFull(client, b); err != nil {
-			t.Fatal(err)
-		}
-		return b
-	}
-	frame() // the answer to the connect request
-	write(t, client, setDataFrame(1))
-	must[*sessions.Submit](t, asked)
-	time.Sleep(1100 * time.Millisecond) // a little more than a quarter of the session's timeout
-	var ping wire.Encoder
-	ping.RequestFrame(wire.XidPing, &wire.Ping{})
-	write(t, client, ping.Bytes())
-	if b := frame(); int32(binary.BigEndian.Uint32(b)) != int32(wire.XidPing) {
-		t.Errorf("the first reply is %x, want the ping reply", b)
 	}
 }
 

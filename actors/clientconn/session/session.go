@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,8 +25,11 @@ import (
 // Options configure the actor of a connection.
 type Options struct {
 	*Settings
-	Conn         net.Conn
-	ReleaseSlot  func() // frees the connection's slot in the connection limits; called before Conn is closed
+	Conn        net.Conn
+	ReleaseSlot func() // frees the connection's slot in the connection limits; called before Conn is closed
+	// ClaimSlot is set for a connection that was accepted over a limit. It is called when the client asks for a session,
+	// and returns an error if the connection is refused.
+	ClaimSlot    func() error
 	ID           watch.ConnID
 	RemoteIP     string
 	Identities   []wire.ID // from the client's certificate
@@ -88,7 +90,6 @@ type Session struct {
 	state       state
 	outstanding []requestBatch // requests without a reply, in order
 	queue       []wire.Reply   // replies and events for which the output buffer has no room yet
-	burst       int            // the most replies and events in one delivery from the tree since the queue was last empty
 	unwritten   int            // flow-control credits to return once the socket has accepted the replies
 	partial     int            // how much of the first queued reply has been encoded, if it is sent in chunks
 	submitted   bool           // the connection may have a write in flight at the leader
@@ -97,10 +98,10 @@ type Session struct {
 	creates     bool           // the client has asked for a new session
 	held        connUsage
 	connecting  admission.Grant // the admission grant of the connect request
-	pinged      int64           // when a ping reply was last sent out of order, in Unix milliseconds
+	pings       pingTracker
 	word        *FourLetterWord
 	saslServer  sasl.Server // the SASL exchange in progress, or nil
-	closeReason error       // closeReason the connection is closing; nil while it is open
+	closeReason error       // why the connection is closing; nil while it is open
 	readErr     error       // the read error; nil while reading works
 }
 
@@ -138,7 +139,11 @@ func (s *Session) Receive(c actor.Context) {
 	case *actor.Started:
 		s.onStarted(c)
 	case *ClientAlive:
-		do = s.onAlive(c, m, do)
+		do = s.conn.KeepAlive(m.At, do)
+	case *pingOverdue:
+		s.onPingOverdue(c)
+	case *evicted:
+		s.onEvicted(c, m)
 	case *ConnectFrame:
 		do = s.onHello(c, m, do)
 	case *responder.NeedsProposal:
@@ -261,28 +266,14 @@ func (s *Session) onStarted(c actor.Context) {
 	send := func(m any) { root.Send(self, m) }
 	s.out = newOutbox(s.o.Conn, send)
 	s.in = newReader(&s.o, s.window, func(m any) { supervise.SendInline(root, self, m) })
-	s.window.SetHooks(admission.Hooks{OnWaiting: s.in.onWait, Evict: func(why error) { send(&Close{why}) }})
+	s.window.SetHooks(admission.Hooks{OnWaiting: s.in.onWait, Evict: func(why error, endSession bool) { send(&evicted{why, endSession}) }})
 	go s.in.run()
 }
 
 func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) []connection.Effect {
-	if s.pingWouldWait() && slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Op == wire.OpPing }) {
-		s.answerPing(c, m.ReceivedAt, s.o.Stats.LastReply.Load(), s.conn.Timeout()/4)
-	}
+	s.trackPings(c, m)
 	s.count(m)
 	return s.conn.HandleRequests(m.Frames, m.ReceivedAt, do)
-}
-
-// onAlive keeps a session alive while its client's pings are stuck behind other requests, and sends ping replies
-// unprompted. If the requests have been queued for long, it does so even if other replies were sent recently, because
-// the Python client kazoo disconnects unless each ping is answered before the next one is due.
-func (s *Session) onAlive(c actor.Context, m *ClientAlive, do []connection.Effect) []connection.Effect {
-	if often := s.conn.Timeout() / 8; !m.WaitingSince.IsZero() && m.At.Sub(m.WaitingSince) >= often {
-		s.answerPing(c, m.At, s.pinged, often)
-	} else {
-		s.answerPing(c, m.At, s.o.Stats.LastReply.Load(), s.conn.Timeout()/4)
-	}
-	return s.conn.KeepAlive(m.At, do)
 }
 
 func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effect) []connection.Effect {
@@ -294,7 +285,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 		s.stop(c, disconnects.NewError(badHello, "error", err.Error()))
 		return do
 	}
-	s.dialect, s.creates = q.Dialect, q.Session == 0
+	s.dialect, s.creates, s.pings.zxid = q.Dialect, q.Session == 0, q.LastZxidSeen
 	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
 		has = connection.ServeNothing
@@ -307,6 +298,7 @@ func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 	s.window.Release(s.connecting)
 	if r.Session != 0 {
 		s.window.SetSession(r.Session, s.conn.Timeout(), s.creates)
+		s.out.timeout = max(s.out.timeout, s.conn.Timeout())
 		s.o.Stats.Session.Store(int64(r.Session))
 		s.o.Stats.Timeout.Store(r.Timeout)
 		s.o.Stats.LastZxid.Store(s.o.Metrics.AppliedZxid.Load())
@@ -318,26 +310,6 @@ func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 	s.sent(1)
 	s.write(c, e.Bytes())
 	s.out.compress = s.dialect.Compressed
-}
-
-// pingWouldWait reports whether a ping's reply would be held up by an earlier request or a leader election.
-func (s *Session) pingWouldWait() bool {
-	return len(s.outstanding) > 0 || s.conn.State() != connection.Serving
-}
-
-// answerPing sends a ping reply out of order, unless less than the given interval has passed since the last reply,
-// whose time is given in Unix milliseconds. Pings can be stuck behind a slow upload or a throttled request, and clients
-// disconnect after two thirds of their session timeout without a reply.
-func (s *Session) answerPing(c actor.Context, at time.Time, last int64, interval time.Duration) {
-	now := at.UnixMilli()
-	if !s.conn.HasSession() || now-last < interval.Milliseconds() || s.out.draining || len(s.queue) > 0 {
-		return
-	}
-	s.o.Stats.LastReply.Store(now)
-	s.pinged = now
-	e := wire.Encoder{Xid64: s.xid64()}
-	e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing, Zxid: wire.Zxid(s.o.Stats.LastZxid.Load())}})
-	s.write(c, e.Bytes())
 }
 
 // onLeaderChange handles the gateway's messages about a change of leader.

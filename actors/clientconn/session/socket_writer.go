@@ -15,8 +15,13 @@ import (
 	"troupe/actors/security/tlsserver"
 )
 
-// drainTimeout is how long a client may read nothing of its pending output before it is disconnected.
-const drainTimeout = 30 * time.Second
+// minDrainTimeout is how long a client may read nothing of its pending output before it is disconnected, unless its
+// session timeout is longer.
+const minDrainTimeout = 30 * time.Second
+
+// drainPollInterval is how often a blocked write is tried again. The kernel reports a socket as writable only when a
+// third of its buffer is free, which can take a slow reader longer than its session timeout.
+const drainPollInterval = 500 * time.Millisecond
 
 // maxPendingOutput is the number of buffered bytes at which the outbox accepts no more.
 const maxPendingOutput = 128 << 10
@@ -28,7 +33,7 @@ type outbox struct {
 	raw      syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
 	secure   *tlsserver.Conn // encrypts what is written to conn; nil without TLS
 	send     func(any)       // sends a message to the actor
-	timeout  time.Duration   // drainTimeout, except in tests
+	timeout  time.Duration   // how long the client may read nothing
 	compress bool            // the client has asked for compression
 	draining bool            // the writer goroutine is running
 	writing  []byte          // the outbox's own copy of the bytes that the writer goroutine is writing
@@ -37,7 +42,7 @@ type outbox struct {
 }
 
 func newOutbox(conn net.Conn, send func(any)) *outbox {
-	o := &outbox{conn: conn, send: send, timeout: drainTimeout}
+	o := &outbox{conn: conn, send: send, timeout: minDrainTimeout}
 	if s, ok := conn.(*tlsserver.Conn); ok {
 		o.secure, o.conn = s, s.Socket()
 	}
@@ -163,22 +168,40 @@ func (o *outbox) drainParts(parts ...[]byte) {
 	if o.secure != nil {
 		o.secure.SetWriteInProgress(true)
 	}
-	go func() {
-		var err error
-		for _, b := range parts {
-			for len(b) > 0 && err == nil {
-				var n int
-				if err = o.conn.SetWriteDeadline(time.Now().Add(o.timeout)); err == nil {
-					n, err = o.writeSome(b)
-				}
-				b = b[n:]
+	timeout := o.timeout
+	go func() { o.send(&SocketWritten{o.writeAll(parts, timeout)}) }()
+}
+
+// writeAll blocks until the socket has accepted all parts, or has accepted nothing for the timeout. While the client is
+// reading, it is reported alive, since its pings are not read until its backlog shrinks.
+func (o *outbox) writeAll(parts [][]byte, timeout time.Duration) error {
+	progressAt := time.Now()
+	aliveSentAt := progressAt
+	for _, b := range parts {
+		for len(b) > 0 {
+			began, wait := time.Now(), timeout
+			if o.raw != nil {
+				wait = min(drainPollInterval, timeout/4)
+			}
+			if err := o.conn.SetWriteDeadline(began.Add(wait)); err != nil {
+				return err
+			}
+			n, err := o.writeSome(b)
+			// Only an attempt that began after the timeout counts, since this process may have been paused.
+			if errors.Is(err, os.ErrDeadlineExceeded) && o.raw != nil && began.Sub(progressAt) < timeout {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			b, progressAt = b[n:], time.Now()
+			if progressAt.Sub(aliveSentAt) >= drainPollInterval {
+				aliveSentAt = progressAt
+				o.send(&ClientAlive{At: progressAt})
 			}
 		}
-		if err == nil {
-			err = o.conn.SetWriteDeadline(time.Time{}) // clear the deadline, which would otherwise apply to later writes
-		}
-		o.send(&SocketWritten{err})
-	}()
+	}
+	return o.conn.SetWriteDeadline(time.Time{}) // clear the deadline, which would otherwise apply to later writes
 }
 
 // writeSome blocks until the socket accepts part of b, which shows that the client is reading.

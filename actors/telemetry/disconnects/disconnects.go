@@ -18,7 +18,7 @@ type Reason string
 // Error is why the server ends a client's connection.
 type Error struct {
 	Reason Reason
-	Fields []any // alternating log keys and small values, kept for a minute; a leading "code" pair sets the log code
+	Fields []any // alternating log keys and small values, kept for a minute; a "code" pair sets the log code
 }
 
 // NewError returns an Error.
@@ -123,16 +123,17 @@ func (l *Log) expire(k key) {
 }
 
 func (l *Log) write(k key, e event, more int) {
+	code, fields := splitCode(e.fields)
 	var line *zerolog.Event
-	if len(e.fields) > 1 && e.fields[0] == "code" {
-		line, e.fields = l.log.Warn().Str("code", fmt.Sprint(e.fields[1])), e.fields[2:]
+	if code != "" {
+		line = l.log.Warn().Str("code", code)
 	} else {
 		line = l.log.Warn().Str("code", "client_disconnected")
 	}
 	if e.client.IsValid() {
 		line.Stringer("client", e.client)
 	}
-	line.Fields(e.fields)
+	line.Fields(fields)
 	switch {
 	case more > 0 && k.address.IsValid():
 		line.Int("more_from_this_address", more)
@@ -140,6 +141,21 @@ func (l *Log) write(k key, e event, more int) {
 		line.Int("more_from_any_address", more)
 	}
 	line.Msg(string(k.reason))
+}
+
+// splitCode separates the log code from the other fields, and keeps only the first value of each key.
+func splitCode(all []any) (code string, fields []any) {
+	seen := make(map[any]bool)
+	for i := 0; i+1 < len(all); i += 2 {
+		switch key, value := all[i], all[i+1]; {
+		case key == "code":
+			code = fmt.Sprint(value)
+		case !seen[key]:
+			seen[key] = true
+			fields = append(fields, key, value)
+		}
+	}
+	return code, fields
 }
 
 // Close logs all suppressed events.

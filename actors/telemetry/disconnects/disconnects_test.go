@@ -95,3 +95,13 @@ func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
 		t.Errorf("the log accounts for %d events, want %d", told, many)
 	}
 }
+
+func TestLog_WritesEachKeyOnce(t *testing.T) {
+	var out logtest.Buffer
+	l := New(zerolog.New(&out))
+	defer l.Close()
+	l.Add(from("10.0.0.1", 1), NewError("evicted", "session", "0x1", "code", "client_memory_evicted", "session", "0x1"))
+	if got := out.Entries(t)[0]; got["code"] != "client_memory_evicted" || got["session"] != "0x1" {
+		t.Errorf("line = %v, want the code and the session", got)
+	}
+}

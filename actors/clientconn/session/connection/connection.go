@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"math"
 	"time"
 
 	"troupe/actors/data/tree/responder"
@@ -98,6 +99,9 @@ func (c *Conn) State() State { return c.state }
 
 // HasSession reports whether the client has its session and may send requests.
 func (c *Conn) HasSession() bool { return c.state.attached() }
+
+// IsServing reports whether the client's requests are being routed, rather than queued.
+func (c *Conn) IsServing() bool { return c.state == Serving }
 
 // Session returns the client's session, 0 before the client is attached.
 func (c *Conn) Session() wire.SessionID { return c.session }
@@ -259,6 +263,16 @@ func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
 	}
 	c.touched = now
 	return append(do, &sessions.Touch{Session: c.session})
+}
+
+// Expire asks the leader to end the session, as an operator does. Without a leader it does nothing.
+func (c *Conn) Expire(do []Effect) []Effect {
+	if c.state != Serving {
+		return do
+	}
+	// The highest generation lets the record pass even if the client has resumed the session meanwhile.
+	end := sessions.NewInternalRecord(c.session, math.MaxUint64, &wire.CloseSession{})
+	return append(do, &sessions.Submit{Requests: []schema.Record{end}})
 }
 
 // OnClientClosed handles the end of the client's side of the connection. Requests that wait here are still carried out:

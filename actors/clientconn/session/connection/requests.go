@@ -18,7 +18,7 @@ type Frame struct {
 	Xid             wire.Xid
 	Op              wire.OpCode
 	NeedsDryRun     bool // a large write gets a dry run before it is proposed
-	OverMemoryLimit bool // the client holds too much memory, and the request would add to that
+	OverMemoryLimit bool // the write would create an ephemeral, and the client is leaking them
 	Body            []byte
 	Request         wire.Request      // nil if the request is malformed
 	Err             error             // why it is malformed

@@ -30,21 +30,22 @@ const (
 
 // conn is a connection that has a session, or is about to get one.
 type conn struct {
-	id         watch.ConnID
-	session    wire.SessionID
-	generation schema.SessionGeneration
-	timeout    int32
-	auth       []wire.ID
-	local      bool // the session is a local session, which is not replicated
-	state      state
-	done       uint64     // how many of its writes and syncs have been answered
-	waiting    []pending  // reads queued behind an earlier request that has not been answered
-	heldEvents heldEvents // watch events held back while a large record is applied in chunks
-	forKeeper  bool       // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
-	allCodes   bool       // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
-	listing    bool       // a read of many znodes is in progress, and later requests wait for it
-	ephemerals int32      // number of the session's ephemerals as of countedAt
-	countedAt  wire.Zxid
+	id                 watch.ConnID
+	session            wire.SessionID
+	generation         schema.SessionGeneration
+	timeout            int32
+	auth               []wire.ID
+	local              bool // the session is a local session, which is not replicated
+	state              state
+	done               uint64     // how many of its writes and syncs have been answered
+	waiting            []pending  // reads queued behind an earlier request that has not been answered
+	heldEvents         heldEvents // watch events held back while a large record is applied in chunks
+	forKeeper          bool       // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
+	allCodes           bool       // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
+	listing            bool       // a read of many znodes is in progress, and later requests wait for it
+	ephemerals         int32      // number of the session's ephemerals as of countedAt
+	countedAt          wire.Zxid
+	restoredWatchBytes int64 // see ResourceUsage
 	outgoing
 }
 
@@ -111,7 +112,7 @@ func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
 		cn.ephemerals, cn.countedAt = int32(ct.tree.EphemeralCount(cn.session)), z
 	}
 	h.Watches, h.WatchBytes = ct.watches.ConnUsage(cn.id)
-	h.Ephemerals = int(cn.ephemerals)
+	h.Ephemerals, h.RestoredWatchBytes = int(cn.ephemerals), cn.restoredWatchBytes
 	return h
 }
 

@@ -13,6 +13,8 @@ import (
 //   - the name, in the list that the tree shares among all replies unless the children are filtered;
 //   - a valueRef of 8 bytes into the tree's append-only pages, whatever the size of the data;
 //   - the Stat, which the tree changes in place, as varint differences from the previous child's: 11 to 85 bytes.
+//
+// Old data that a pending reply retains counts toward the server's memory, and is charged to no client.
 type PackedList struct {
 	wire.NamesStatReply
 	stats  [][]byte // blocks of up to statsPerBlock packed Stats

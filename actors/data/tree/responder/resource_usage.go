@@ -6,6 +6,7 @@ import "troupe/wire"
 type ResourceUsage struct {
 	Watches, Ephemerals int
 	WatchBytes          int64
+	RestoredWatchBytes  int64 // the total that setWatches requests have added to WatchBytes
 }
 
 type (

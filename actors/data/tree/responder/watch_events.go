@@ -68,6 +68,7 @@ func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply
 // setWatches restores the watches of a client that has reconnected. If a znode has changed since the client's last seen
 // zxid, the watch is not set; instead the client gets the event at once, provided that it may read the znode.
 func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
+	_, bytesBefore := nt.watches.ConnUsage(cn.id)
 	nt.rearm(cn, q.Data, watch.DataWatch, q.Relative, auth)
 	for _, path := range q.Exist {
 		if z := nt.view.lookup(path); z != nil {
@@ -83,6 +84,8 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	for _, path := range q.Recursive {
 		nt.watches.Add(cn.id, path, watch.RecursiveWatch)
 	}
+	_, bytes := nt.watches.ConnUsage(cn.id)
+	cn.restoredWatchBytes += bytes - bytesBefore
 }
 
 // rearm restores the watches on the znodes that have not changed after zxid since, and sends events for the others.

@@ -1,0 +1,101 @@
+package session
+
+import (
+	"encoding/binary"
+	"io"
+	"net/netip"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/data/tree/responder"
+	"troupe/cluster/fair"
+	"troupe/cluster/sessions"
+	"troupe/wire"
+)
+
+func readFrame(t *testing.T, from io.Reader) []byte {
+	t.Helper()
+	var size uint32
+	require.NoError(t, binary.Read(from, binary.BigEndian, &size))
+	b := make([]byte, size)
+	_, err := io.ReadFull(from, b)
+	require.NoError(t, err)
+	return b
+}
+
+func expectReplies(t *testing.T, from io.Reader, xids ...wire.Xid) {
+	t.Helper()
+	for _, want := range xids {
+		if got := wire.NewDecoder(readFrame(t, from)).ReplyHeader().Xid; got != want {
+			t.Fatalf("got a reply with xid %d, want %d, of %v", got, want, xids)
+		}
+	}
+}
+
+func deliverReplies(xids ...wire.Xid) *responder.Deliver {
+	m := new(responder.Deliver)
+	for _, xid := range xids {
+		m.Replies = append(m.Replies, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid}})
+	}
+	return m
+}
+
+func requestFrame(xid wire.Xid, q wire.Request) []byte {
+	var e wire.Encoder
+	e.RequestFrame(xid, q)
+	return e.Bytes()
+}
+
+func TestSession_AnswersAPingBehindASlowWriteEarlyAndOnlyOnce(t *testing.T) {
+	t.Parallel()
+	client, asked, tell := resumed(t)
+	readFrame(t, client) // the connect response
+	write(t, client, setDataFrame(1))
+	must[*sessions.Submit](t, asked)
+	write(t, client, requestFrame(wire.XidPing, &wire.Ping{}))
+	must[*responder.Requests](t, asked)
+	expectReplies(t, client, wire.XidPing)
+
+	write(t, client, requestFrame(2, &wire.Exists{Path: "/"}))
+	must[*responder.Requests](t, asked)
+	tell(deliverReplies(1, wire.XidPing, 2))
+	expectReplies(t, client, 1, 2)
+
+	write(t, client, requestFrame(wire.XidPing, &wire.Ping{}))
+	must[*responder.Requests](t, asked)
+	tell(deliverReplies(wire.XidPing))
+	expectReplies(t, client, wire.XidPing)
+}
+
+func TestSession_AnswersAPingDuringAnElectionOnlyOnce(t *testing.T) {
+	t.Parallel()
+	client, asked, tell := resumed(t)
+	readFrame(t, client)
+	tell(&LeaderLost{})
+	must[*responder.CountAnswered](t, asked)
+	tell(&responder.AnsweredCount{})
+	write(t, client, append(requestFrame(wire.XidPing, &wire.Ping{}), requestFrame(1, &wire.Exists{Path: "/"})...))
+	expectReplies(t, client, wire.XidPing)
+	tell(&LeaderFound{})
+	must[*responder.Requests](t, asked)
+	tell(deliverReplies(wire.XidPing, 1))
+	expectReplies(t, client, 1)
+}
+
+// TestSession_AdmitsOneRequestOfAThrottledClientInTime also checks that the client gets nothing else meanwhile.
+func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
+	t.Parallel()
+	all := testShared(100, 1<<20, 1<<25)
+	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1000}})
+	client, asked, tell := resumedWithLimits(t, all)
+	readFrame(t, client)
+	debtor := all.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
+	debtor.ChargeBytesAndRelease(1 << 30)
+	write(t, client, append(requestFrame(1, &wire.Exists{Path: "/"}), requestFrame(2, &wire.Exists{Path: "/"})...))
+	first := must[*responder.Requests](t, asked)
+	if first.Items[0].Xid != 1 {
+		t.Fatalf("got %+v, want the first request", first.Items)
+	}
+	tell(deliverReplies(1))
+	expectReplies(t, client, 1)
+}
