@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -136,34 +138,48 @@ func content(t *testing.T, dir string) []byte {
 	return b
 }
 
+// TestServer_PipelinedRepliesComeInOrder reads the raw replies: a read must not overtake a write that waits for the journal.
 func TestServer_PipelinedRepliesComeInOrder(t *testing.T) {
 	t.Parallel()
 	c, _ := dial(t, 10)
+	socket, err := net.Dial("tcp", c.Server())
+	require.NoError(t, err)
+	defer socket.Close()
+	require.NoError(t, socket.SetDeadline(time.Now().Add(time.Minute)))
+	nextFrame := func() []byte {
+		var size uint32
+		require.NoError(t, binary.Read(socket, binary.BigEndian, &size))
+		frame := make([]byte, size)
+		_, err := io.ReadFull(socket, frame)
+		require.NoError(t, err)
+		return frame
+	}
+	var e wire.Encoder
+	e.ConnectRequestFrame(&wire.ConnectRequest{Timeout: 60_000, Password: make([]byte, wire.PasswordSize)})
+	_, err = socket.Write(e.Bytes())
+	require.NoError(t, err)
+	nextFrame()
+
 	const calls = 2000
-	done := make(chan struct{})
-	var seen int // only the connection's reader touches it
-	for i := range calls {
+	e.Reset()
+	for xid := wire.Xid(1); xid <= calls; xid++ {
 		var req wire.Request = &wire.GetData{Path: "/a"}
-		if i%3 == 0 {
+		if xid%3 == 1 {
 			req = &wire.SetData{Path: "/a", Data: []byte("x"), Version: -1}
 		}
-		err := c.Go(req, func(r client.Reply) {
-			if err := r.Err(); err != nil {
-				t.Error(err)
-			}
-			if seen++; seen == calls {
-				close(done)
-			}
-		})
-		if err != nil {
-			t.Fatal(err)
+		e.RequestFrame(xid, req)
+	}
+	sent := make(chan error, 1)
+	go func() {
+		_, err := socket.Write(e.Bytes())
+		sent <- err
+	}()
+	for want := wire.Xid(1); want <= calls; want++ {
+		if h := wire.NewDecoder(nextFrame()).ReplyHeader(); h.Xid != want || h.Err != wire.OK {
+			t.Fatalf("reply = %+v, want a successful one with xid %d", h, want)
 		}
 	}
-	select {
-	case <-done:
-	case <-time.After(time.Minute):
-		t.Fatal("timed out waiting for the replies to all pipelined requests")
-	}
+	require.NoError(t, <-sent)
 }
 
 func TestJournal_ContainsEveryCommittedWrite(t *testing.T) {
