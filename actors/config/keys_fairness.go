@@ -38,7 +38,8 @@ func clientRule(rules *fair.Rules, prefix string, least, most int, what string) 
 		}
 		client, ok := fair.ParseRuleKey(strings.TrimPrefix(e.name, prefix))
 		if !ok {
-			p.refuse(e, "the last part of this key must name a client: a user, an IP address, a CIDR range such as 10.0.0.0/8, or *")
+			p.refuse(e, "the last part of this key must name a client: one user, one IP address, one CIDR range such as 10.0.0.0/8, or *; "+
+				"for several addresses, write a line for each")
 			return
 		}
 		if n, ok := p.number(e, least, most, what); ok {

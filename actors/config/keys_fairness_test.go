@@ -23,14 +23,16 @@ fairness.limit.*=9000
 
 func TestFairness_InvalidKeysAreRefusedWithReason(t *testing.T) {
 	for line, want := range map[string]string{
-		"fairness.weight.alice=0":       "from 1 to 1000",
-		"fairness.limit.alice=-1":       "operations per second",
-		"fairness.limit.sasl:alice=10":  `write these as \:`,
-		"fairness.limit.10.0.0.*=10":    "CIDR",
-		"fairness.limit.10.0.0.0/40=10": "CIDR",
-		`fairness.limit.ip\:host=10`:    "CIDR",
-		`fairness.limit.\:\:1/200=10`:   "CIDR",
-		"fairness.limit.=10":            "must name a client",
+		"fairness.weight.alice=0":             "from 1 to 1000",
+		"fairness.limit.alice=-1":             "operations per second",
+		"fairness.limit.sasl:alice=10":        `write these as \:`,
+		"fairness.limit.10.0.0.*=10":          "CIDR",
+		"fairness.limit.10.0.0.0/40=10":       "CIDR",
+		`fairness.limit.ip\:host=10`:          "CIDR",
+		`fairness.limit.\:\:1/200=10`:         "CIDR",
+		"fairness.limit.10.1.1.1,10.1.1.2=10": "a line for each",
+		"fairness.limit.10.1.1.1-10.1.1.9=10": "a line for each",
+		"fairness.limit.=10":                  "must name a client",
 	} {
 		if _, _, err := parseString(enough + line + "\n"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error = %v, want one with %q", line, err, want)

@@ -2,6 +2,7 @@ package fair
 
 import (
 	"net/netip"
+	"regexp"
 	"strings"
 
 	"troupe/wire"
@@ -34,7 +35,7 @@ type Policy struct {
 type Rules map[string]int
 
 // ParseRuleKey normalizes a user name, IP address or CIDR range for use as a key of Rules. It returns false for an empty
-// name, and for one that looks like a mistyped address, which would silently match nobody.
+// name, and for one that resembles an address, which would silently match nobody.
 func ParseRuleKey(name string) (string, bool) {
 	name, isIP := strings.CutPrefix(name, "ip:")
 	if addr, err := netip.ParseAddr(name); err == nil {
@@ -43,9 +44,25 @@ func ParseRuleKey(name string) (string, bool) {
 	if prefix, err := netip.ParsePrefix(name); err == nil {
 		return prefix.Masked().String(), true
 	}
-	_, err := netip.ParseAddrPort(name)
-	mistyped := isIP || err == nil || isAddress(name) || strings.Contains(name, ".") && strings.Trim(name, "0123456789./*") == ""
-	return name, name != "" && !mistyped
+	return name, name != "" && !isIP && !resemblesAddress(name)
+}
+
+// addressStart matches the beginning of an IPv4 address, also if a wildcard, a range or a typo follows.
+var addressStart = regexp.MustCompile(`^\d{1,3}\.\d{1,3}\.`)
+
+// resemblesAddress reports whether a name was probably meant as one or more addresses: a list, a range, a pattern, or an
+// address with a port. A user with such a name can be written with its scheme.
+func resemblesAddress(name string) bool {
+	if strings.Contains(name, ".") && strings.Trim(name, "0123456789./*") == "" {
+		return true
+	}
+	for _, item := range strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(`,;|+ "'{}()[]`, r) }) {
+		first, _, _ := strings.Cut(strings.TrimPrefix(item, "ip:"), "-")
+		if isAddress(first) || addressStart.MatchString(first) && !strings.Contains(item, "@") {
+			return true
+		}
+	}
+	return false
 }
 
 // Matches reports whether a rule with this key, as ParseRuleKey returns it, applies to the client.

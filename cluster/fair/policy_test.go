@@ -69,3 +69,18 @@ func TestContention_NeedsTwoActiveClients(t *testing.T) {
 		}
 	}
 }
+
+func TestParseRuleKey_TellsUsersFromMistypedAddresses(t *testing.T) {
+	for _, name := range []string{"10.1.1.1,10.1.1.2", "10.1.1.1, 10.1.1.2", "10.1.1.0/24;10.1.2.0/24", "10.1.1.1-10.1.1.9", "10.1.1.1-9",
+		"10.1.1.1..10.1.1.9", "10.1.1.x", "10.1.[1-3].*", "10.1.1.{1,2}", "10.1.1.1:2181", "alice,10.1.1.1", "::1,::2", "fd00::1-fd00::9",
+		"[::1]", "[::1]:2181", "10.1.1.256", "*.1.1.1"} {
+		if key, ok := ParseRuleKey(name); ok {
+			t.Errorf("%q is taken for the user %q, want it refused", name, key)
+		}
+	}
+	for _, name := range []string{"alice", "app-10.1.1.1", "zk/10.1.1.1@EXAMPLE.COM", "CN=10.1.1.1,O=Acme", "sasl:10.1.1.x", "1234", "v1.2", "*"} {
+		if key, ok := ParseRuleKey(name); !ok || key != name {
+			t.Errorf("ParseRuleKey(%q) = %q, %v, want it unchanged", name, key, ok)
+		}
+	}
+}
