@@ -18,11 +18,13 @@ import (
 	"golang.org/x/term"
 
 	"troupe/actors/admission"
+	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
 )
 
-const topLong = `Show the clients and the paths with the most load, across the ensemble.
+const topLong = `Show the clients and the paths with the most load, across the ensemble, and the
+znodes whose value or child list is approaching jute.maxbuffer.
 
 A client is an authenticated user, or else an IP address. On a terminal the view
 is refreshed until q or Ctrl-C; otherwise it is printed once. 'troupe help limits'
@@ -54,6 +56,8 @@ type topResult struct {
 	Servers []serverAnswer          `json:"servers"`
 	Clients []admission.ClientUsage `json:"clients"`
 	Paths   []admission.PathUsage   `json:"paths"`
+
+	LargeZnodes []znode.LargeZnode `json:"large_znodes"`
 }
 
 type topCommand struct {
@@ -162,7 +166,23 @@ func (t *topCommand) render(r topResult, width int) []byte {
 		paths = append(paths, []string{printable(u.Path), whole(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding), whole(u.Watches)})
 	}
 	paths.fit(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
+	if len(r.LargeZnodes) > 0 {
+		b.WriteByte('\n')
+		largeZnodeTable(r.LargeZnodes).fit(width, []string{"REPLY"}).write(&b)
+	}
 	return b.Bytes()
+}
+
+func largeZnodeTable(znodes []znode.LargeZnode) table {
+	rows := table{{"LARGE ZNODE", "PART", "REPLY", "OF JUTE.MAXBUFFER"}}
+	for _, z := range znodes {
+		part := z.Part
+		if part == "children" {
+			part = fmt.Sprint(z.Children, " children")
+		}
+		rows = append(rows, []string{printable(z.Path), part, binarySize(float64(z.ReplyBytes)), fmt.Sprint(z.Percent, " %")})
+	}
+	return rows
 }
 
 // sortColumns has the columns that a value of --sort ranks by, which stay on a narrow terminal.

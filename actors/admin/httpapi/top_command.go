@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
+	"troupe/actors/data/tree/znode"
 	"troupe/cluster/health"
 	"troupe/wire"
 )
@@ -96,6 +97,19 @@ func (s *commandService) top(q *query, o *object) {
 	o.put("servers", members)
 	o.put("clients", admission.TopClients(clients, limit))
 	o.put("paths", paths)
+	o.put("large_znodes", s.largeZnodes(q))
+}
+
+// largeZnodes returns the znodes that are nearest to jute.maxbuffer, without the paths that ACLs hide from the caller.
+func (s *commandService) largeZnodes(q *query) []znode.LargeZnode {
+	rules, rows := s.rules(q.tree, ""), []znode.LargeZnode{}
+	for _, z := range q.tree.LargeZnodes {
+		if !rules.CanSeePath(q.caller, z.RestrictiveACLs) {
+			z.Path = hiddenPaths
+		}
+		rows = append(rows, z.LargeZnode)
+	}
+	return rows
 }
 
 // topPaths merges the members' per-path load with this server's watch counts, and returns the busiest paths. Paths that

@@ -15,6 +15,15 @@ var treeMetrics = []Metric{
 	treeGauge("ephemerals_count", "ephemeral znodes", func(d *responder.TreeStats) any { return d.Ephemerals }),
 	treeGauge("approximate_data_size", "bytes of all paths and data", func(d *responder.TreeStats) any { return d.DataSize }),
 	treeGauge("watch_count", "watches of this server's clients", func(d *responder.TreeStats) any { return d.AllWatches }),
+	treeGauge("znodes_near_maxbuffer", "znodes whose value or child list has reached 80 % of jute.maxbuffer; troupe top lists them",
+		func(d *responder.TreeStats) any { return d.ZnodesNearMaxBuffer }),
+	treeGauge("largest_znode_maxbuffer_percent", "the largest value or child list, in percent of jute.maxbuffer; 0 below 50 %",
+		func(d *responder.TreeStats) any {
+			if len(d.LargeZnodes) == 0 {
+				return 0
+			}
+			return d.LargeZnodes[0].Percent
+		}),
 	timed(Summary, "commit_process_time", "time to apply a batch of transactions, in milliseconds", evaluation),
 	timed(QuantileSummary, "write_final_proc_time_ms", "time to apply a batch of transactions, in milliseconds", evaluation),
 	watchesFiredMetric("node_created_watch_count", "watches fired by the creation of a znode", wire.EventNodeCreated),

@@ -24,4 +24,5 @@ func (t *Tree) onStarted(c actor.Context) {
 	}
 	t.SetAudit(tell)
 	t.findLargest()
+	t.warnOfLargeZnodes()
 }

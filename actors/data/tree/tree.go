@@ -2,6 +2,7 @@ package tree
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -39,7 +40,7 @@ type Options struct {
 	ServingSince          int64                             // when this server began to serve, in Unix ms
 	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
 	ContainerAgeBase      int64                             // unused containers age from this time, in Unix ms
-	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper
+	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper, which includes jute.maxbuffer
 }
 
 // Tree is the actor that owns this server's copy of the znodes.
@@ -61,6 +62,7 @@ type Tree struct {
 	admission         *admission.Controller // detects contention between clients; nil before the first Commit
 	fanOut            supervise.Broadcast
 	largest           largest
+	sizeWarnings      map[sizeWarning]time.Time // when each warning was logged
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -79,7 +81,11 @@ func New(o Options) *Tree {
 	r.SetChunkSize(sliceWork)
 	r.SetKeeperInfo(o.Keeper)
 	r.TrackApacheDigest(o.ApacheDigest)
-	return &Tree{Responder: r, o: o, sessions: make(map[watch.ConnID]*actor.PID), queued: make(map[watch.ConnID]int), records: o.UncheckpointedRecords}
+	if o.Keeper.MaxRequestSize > 0 {
+		r.SetMaxBuffer(o.Keeper.MaxRequestSize)
+	}
+	return &Tree{Responder: r, o: o, records: o.UncheckpointedRecords, sessions: make(map[watch.ConnID]*actor.PID),
+		queued: make(map[watch.ConnID]int), sizeWarnings: make(map[sizeWarning]time.Time)}
 }
 
 // Receive implements actor.Actor.
@@ -221,6 +227,7 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 		t.digestWaiter = nil
 	}
 	t.drain(c)
+	t.warnOfLargeZnodes()
 	if t.o.OnApplied != nil {
 		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}

@@ -11,11 +11,12 @@ import (
 
 // reader computes the replies to read requests.
 type reader struct {
-	tree       *znode.Tree
-	view       *view
-	notifier   *notifier
-	opCounters *opCounters
-	shared     *sharedList // the cached reply to the last large list request, or nil
+	tree           *znode.Tree
+	view           *view
+	notifier       *notifier
+	opCounters     *opCounters
+	multiReadLimit int         // maxMultiRead, or more if jute.maxbuffer is raised
+	shared         *sharedList // the cached reply to the last large list request, or nil
 }
 
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.
@@ -146,7 +147,7 @@ const maxMultiRead = 16 << 20
 
 // multiRead executes each operation independently: if one fails, the others still get their results. It sets no
 // watches. Any operation other than getData or getChildren invalidates the whole request. Once the results reach
-// maxMultiRead bytes, the remaining operations get MarshallingError.
+// multiReadLimit bytes, the remaining operations get MarshallingError.
 func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}}
 	bytes := 0
@@ -155,14 +156,14 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 		code := wire.MarshallingError
 		switch m := op.(type) {
 		case *wire.GetData:
-			if bytes < maxMultiRead {
+			if bytes < rd.multiReadLimit {
 				body, code = rd.getData(nil, &wire.GetData{Path: m.Path}, auth)
 			}
 		case *wire.GetChildren:
 			if m.WithStat {
 				return nil, wire.MarshallingError
 			}
-			if bytes < maxMultiRead {
+			if bytes < rd.multiReadLimit {
 				body, code = rd.getChildren(nil, &wire.GetChildren{Path: m.Path}, auth)
 			}
 		default:

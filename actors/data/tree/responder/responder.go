@@ -40,7 +40,7 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 	c.view = &view{tree: t, flags: flags, configSkipsACL: skipACL, skipACL: skipACL, config: config}
 	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.ConnID]*conn), attach: make(map[wire.SessionID]*conn)}
 	c.notifier = &notifier{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
-	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, opCounters: counts}
+	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, opCounters: counts, multiReadLimit: maxMultiRead}
 	c.inspector = &inspector{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
 	return c
 }

@@ -27,6 +27,7 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 		q.RefusedWrites = ins.audit.refusals(namespace)
 		d.Quotas[namespace] = q
 	}
+	ins.addLargeZnodes(d)
 	if !lists {
 		return d
 	}

@@ -25,6 +25,28 @@ func check(t testing.TB, s *Store) {
 	checkDirectories(t, s)
 	checkPages(t, s)
 	checkOwned(t, s)
+	checkLargeNodes(t, s)
+}
+
+// checkLargeNodes turns the tracking on, so that later checks see whether it has followed the changes.
+func checkLargeNodes(t testing.TB, s *Store) {
+	t.Helper()
+	const threshold = replyOverhead + 30
+	if len(s.large.thresholds) == 0 {
+		s.TrackLargeNodes(threshold, 2*threshold)
+	}
+	large := 0
+	for n := Root; uint32(n) < s.nodes.n; n++ {
+		names, bytes := s.ChildNames(n)
+		want := min((replyOverhead+max(len(s.Data(n)), 4*len(names)+bytes))/threshold, 2)
+		if got := s.large.classes[n]; got != want {
+			t.Fatalf("%s has reached %d thresholds, want %d", s.Path(n), got, want)
+		}
+		large += min(want, 1)
+	}
+	if len(s.large.classes) != large {
+		t.Fatalf("%d large nodes are tracked, want %d", len(s.large.classes), large)
+	}
 }
 
 func checkDirectories(t testing.TB, s *Store) {

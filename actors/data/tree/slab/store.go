@@ -28,11 +28,12 @@ type entry struct {
 
 // directory holds a node's child list and child-related Stat fields. Its id is stable as long as the node exists.
 type directory struct {
-	node    NodeID // the parent of these children; 0 if unused, and then first links the free list
-	first   NodeID
-	count   uint32
-	creates int32
-	pzxid   wire.Zxid
+	node      NodeID // the parent of these children; 0 if unused, and then first links the free list
+	first     NodeID
+	count     uint32
+	creates   int32
+	pzxid     wire.Zxid
+	nameBytes int64 // total length of the children's names
 }
 
 // Store is a tree of znodes. Only one goroutine may use it, but others may read the data that it
@@ -46,6 +47,7 @@ type Store struct {
 	acls   acls
 	owners map[Owner]owned
 	names  listings
+	large  largeNodes
 	seed   maphash.Seed
 }
 
@@ -203,7 +205,10 @@ func (s *Store) InsertUnindexed(parent NodeID, name string, z *schema.Znode, dig
 	n := NodeID(s.nodes.Add(entry{parent: dir, hash: s.hash(dir, name)}))
 	s.write(n, []byte(name), z, digest)
 	s.attach(n, s.dirs.At(dir))
+	s.dirs.At(dir).nameBytes += int64(len(name))
 	s.names.added(dir, s.entry(n).hash, name)
+	s.classify(n)
+	s.classify(parent)
 	if z.Kind != wire.Persistent {
 		s.own(n, z)
 	}
@@ -279,6 +284,7 @@ func (s *Store) Replace(n NodeID, z *schema.Znode, digest uint64) {
 		r.setBefore(links[0])
 		r.setBehind(links[1])
 	}
+	s.classify(n)
 	s.pages.release(page, len(r))
 	s.pages.compact(s.placeOf)
 }
@@ -317,7 +323,10 @@ func (s *Store) storeChildStat(n NodeID, z *schema.Znode) {
 func (s *Store) Remove(n NodeID) {
 	e := s.entry(n)
 	s.detach(n, s.dirs.At(e.parent))
+	s.dirs.At(e.parent).nameBytes -= int64(len(s.nameOf(n)))
 	s.names.removed(e.parent, e.hash, s.nameOf(n))
+	s.classify(s.parent(n))
+	delete(s.large.classes, n)
 	r := s.record(e)
 	if r.flags()&kindMask != 0 {
 		s.unlinkOwner(r)
@@ -343,6 +352,7 @@ func (s *Store) move(from, to NodeID) {
 	e := s.entry(to)
 	*e = *s.entry(from)
 	*s.linkTo(from, e.hash) = to
+	s.large.renumber(from, to)
 	d := s.dirs.At(e.parent)
 	if d.first == from {
 		d.first = to

@@ -29,6 +29,7 @@ type Tree struct {
 	bytes          int64 // length of all paths and data
 	ephem          int
 	limits         int // number of zookeeper_limits znodes; if 0, writes skip the quota lookup
+	maxBuffer      int // see TrackLargeZnodes
 	dirty          dirtySet
 	pathCache      pathCache
 	preImage       *preImage // old values for readers while a large record is partly applied, or nil

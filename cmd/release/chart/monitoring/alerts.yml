@@ -107,6 +107,13 @@ groups:
     annotations:
       summary: Server {{ $labels.instance }} needs {{ $value }} % of its memory
       description: From 90 %, writes that add data may be refused. Give the servers more memory, or delete znodes.
+  - alert: ZooKeeperZnodeNearMaxBuffer
+    expr: max by (job, namespace) (znodes_near_maxbuffer{job="zookeeper"}) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: The value or child list of {{ $value }} znodes has reached 80 % of jute.maxbuffer
+      description: Java clients cannot read a znode beyond 100 %. 'troupe top' lists the paths. See Find large znodes in 'troupe help limits'.
   - alert: ZooKeeperFilesRunOut
     expr: open_file_descriptor_count{job="zookeeper"} / max_file_descriptor_count{job="zookeeper"} > 0.9
     for: 5m

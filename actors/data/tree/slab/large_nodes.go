@@ -1,0 +1,97 @@
+package slab
+
+import (
+	"iter"
+
+	"troupe/wire"
+)
+
+// largeNodes tracks the nodes whose value or child list makes a large reply.
+//
+// Invariant: classes has exactly the nodes whose larger reply reaches thresholds[0].
+type largeNodes struct {
+	thresholds []int          // ascending reply sizes, in bytes; empty while nothing is tracked
+	classes    map[NodeID]int // the number of thresholds that each node has reached
+	risen      []string       // the paths of the nodes that have reached a further threshold since TakeRisen
+}
+
+// maxRisen bounds largeNodes.risen.
+const maxRisen = 100
+
+// replyOverhead is the size of a getData or getChildren2 reply without the value or the names.
+const replyOverhead = wire.ReplyHeaderSize + 4 + wire.StatSize
+
+// ReplyBytes returns the sizes of the replies to reading a node's value and its child list.
+func (s *Store) ReplyBytes(n NodeID) (value, children int) {
+	children = replyOverhead
+	if dir := s.entry(n).dir; dir != 0 {
+		d := s.dirs.At(dir)
+		children += 4*int(d.count) + int(d.nameBytes)
+	}
+	return replyOverhead + len(s.Data(n)), children
+}
+
+// TrackLargeNodes begins to track the nodes whose replies reach one of the ascending thresholds.
+func (s *Store) TrackLargeNodes(thresholds ...int) {
+	s.large = largeNodes{thresholds: thresholds, classes: make(map[NodeID]int)}
+	for n := Root; uint32(n) < s.nodes.n; n++ {
+		s.classify(n)
+	}
+}
+
+// LargeNodes iterates over the nodes that have reached the first threshold, in no order.
+func (s *Store) LargeNodes() iter.Seq[NodeID] {
+	return func(yield func(NodeID) bool) {
+		for n := range s.large.classes {
+			if !yield(n) {
+				return
+			}
+		}
+	}
+}
+
+// TakeRisen returns the paths of the nodes that have reached a threshold other than the first since its last call.
+func (s *Store) TakeRisen() []string {
+	risen := s.large.risen
+	s.large.risen = nil
+	return risen
+}
+
+// classify updates the tracking after a node's value or children have changed.
+func (s *Store) classify(n NodeID) {
+	l := &s.large
+	if len(l.thresholds) == 0 {
+		return
+	}
+	// The length of the page bounds that of the value, and saves reading the record of an ordinary node.
+	e := s.entry(n)
+	size := replyOverhead + len(s.pages.all[e.page].b)
+	if e.dir != 0 {
+		d := s.dirs.At(e.dir)
+		size += 4*int(d.count) + int(d.nameBytes)
+	}
+	if size >= l.thresholds[0] {
+		value, children := s.ReplyBytes(n)
+		size = max(value, children)
+	}
+	class := 0
+	for class < len(l.thresholds) && size >= l.thresholds[class] {
+		class++
+	}
+	if class == 0 {
+		delete(l.classes, n)
+		return
+	}
+	if class > max(l.classes[n], 1) && len(l.risen) < maxRisen {
+		l.risen = append(l.risen, s.Path(n))
+	}
+	l.classes[n] = class
+}
+
+// renumber follows a change of a node's NodeID.
+func (l *largeNodes) renumber(from, to NodeID) {
+	if class, ok := l.classes[from]; ok {
+		delete(l.classes, from)
+		l.classes[to] = class
+	}
+}
