@@ -51,8 +51,8 @@ var (
 		return fromMaven(context.Background(), shared.dir, "zookeeper-"+ApacheVersion, zookeeper)
 	})
 	curator = sync.OnceValues(func() (string, error) {
-		return fromMaven(context.Background(), shared.dir, "curator-"+curatorVersion+"-zookeeper-"+ApacheVersion,
-			append(slices.Clone(zookeeper), "org.apache.curator:curator-framework:"+curatorVersion))
+		return fromMaven(context.Background(), shared.dir, "curator-recipes-"+curatorVersion+"-zookeeper-"+ApacheVersion,
+			append(slices.Clone(zookeeper), "org.apache.curator:curator-recipes:"+curatorVersion))
 	})
 )
 

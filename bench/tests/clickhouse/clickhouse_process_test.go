@@ -2,7 +2,6 @@ package clickhouse
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,28 +20,13 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-const engineVersion = "26.11.1"
+const engineVersion = servertest.ClickHouseVersion
 
-// installed returns the directory with the Python package of ClickHouse's engine. The package takes 550 MB, and is kept
-// in the user's cache.
+// installed returns the directory with the Python package of ClickHouse's engine.
 var installed = sync.OnceValues(func() (string, error) {
-	cache, err := os.UserCacheDir()
+	kept, err := servertest.PythonPackage("chdb-core", engineVersion)
 	if err != nil {
 		return "", err
-	}
-	kept := filepath.Join(cache, "troupe-stock", "chdb-core-"+engineVersion)
-	if _, err := os.Stat(kept); err != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
-		defer cancel()
-		aside := fmt.Sprintf("%s-%d", kept, os.Getpid())
-		defer os.RemoveAll(aside)
-		pip := exec.CommandContext(ctx, "python3", "-m", "pip", "install", "--quiet", "--no-deps", "--no-cache-dir", "--no-compile", "--only-binary=:all:", "--target", aside, "chdb-core=="+engineVersion)
-		if out, err := pip.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("pip: %w: %s", err, out)
-		}
-		if err := os.Rename(aside, kept); err != nil && !errors.Is(err, os.ErrExist) {
-			return "", err
-		}
 	}
 	if out, err := python(kept, "-c", "import chdb.session").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("the ClickHouse engine does not run on this machine: %w: %s", err, out)

@@ -12,4 +12,7 @@
 // Interactive clients follow the scripts in testdata/*.txt (see interactive_client_test.go). Python, Java and JavaScript have their
 // own suites in testdata, whose cases become subtests (see suite_test.go). restart_test.go kills all servers at once
 // under every client; failover_test.go kills the leader and a follower.
+//
+// matrix_test.go runs those clients, Curator's caches, aiozk, Rust's zookeeper-client and ClickHouse through overload,
+// memory pressure and failures, behind a proxy that checks the protocol (wire_checker_test.go).
 package stock

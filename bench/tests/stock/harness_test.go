@@ -3,6 +3,7 @@ package stock_test
 import (
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"sync"
@@ -39,6 +40,12 @@ type sharedServers struct {
 }
 
 func TestMain(m *testing.M) {
+	if len(os.Args) == 4 && os.Args[1] == goDriverArg {
+		if err := runGoDriver(os.Args[2], os.Args[3]); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	servertest.SetParallelism(4) // these tests mostly wait, so several can run at once
 	os.Exit(servertest.Run(m, endShared))
 }

@@ -1,0 +1,241 @@
+package stock_test
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"troupe/actors/actortest/logtest"
+	"troupe/actors/actortest/require"
+	"troupe/actors/supervise/subprocess"
+	"troupe/bench/servers/servertest"
+)
+
+// A driver is a process that uses one client library. Its last arguments are an address and a session timeout in
+// milliseconds. It caches the children of /cache by watches, and retries a read only after a lost connection. It answers
+// each line of its input with one line:
+//
+//	dump                     the cached values that are not empty, separated by |
+//	write PREFIX SIZE COUNT  pipelines COUNT sequential creates PREFIX0-, PREFIX1-, ... without retries; the number that succeeded
+//	events                   (Java only) the number of events of a recursive watch on /burst
+type driverKind struct {
+	name    string
+	inGate  bool // the short matrix includes it
+	command func(t *testing.T) *exec.Cmd
+}
+
+var driverKinds = []driverKind{
+	{"java", true, javaDriver("plain")},
+	{"TreeCache", true, javaDriver("TreeCache")},
+	{"CuratorCache", false, javaDriver("CuratorCache")},
+	{"kazoo", false, func(t *testing.T) *exec.Cmd {
+		servertest.RequireDependency(t, kazooMissing())
+		return pythonCommand(t, "matrix/driver.py", "kazoo")
+	}},
+	{"aiozk", true, pipDriver("aiozk", "aiozk", "0.32.0")},
+	{"rust", false, rustDriver},
+	{"node", false, func(t *testing.T) *exec.Cmd {
+		modules, err := nodeModules(t.Context())
+		servertest.RequireDependency(t, err)
+		return nodeCommand(t, modules, "matrix/driver.js")
+	}},
+	{"c", false, func(t *testing.T) *exec.Cmd { return pythonCommand(t, "matrix/driver.py", "c") }},
+	{"go-zookeeper", true, func(t *testing.T) *exec.Cmd {
+		self, err := os.Executable()
+		require.NoError(t, err)
+		return exec.Command(self, goDriverArg)
+	}},
+	{"clickhouse", false, pipDriver("clickhouse", "chdb-core", servertest.ClickHouseVersion)},
+}
+
+func javaDriver(kind string) func(*testing.T) *exec.Cmd {
+	return func(t *testing.T) *exec.Cmd {
+		classPath := servertest.CuratorClassPath(t)
+		classes, err := servertest.CompileJava("testdata/matrix", classPath)
+		require.NoError(t, err)
+		return exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+			"-cp", classes+":"+classPath, "Driver", kind)
+	}
+}
+
+func pipDriver(kind, pkg, version string) func(*testing.T) *exec.Cmd {
+	return func(t *testing.T) *exec.Cmd {
+		packages, err := servertest.PythonPackage(pkg, version)
+		servertest.RequireDependency(t, err)
+		cmd := exec.Command("python3", testdata(t, "matrix/driver.py"), kind)
+		cmd.Env = append(os.Environ(), "PYTHONPATH="+packages, "PYTHONDONTWRITEBYTECODE=1")
+		return cmd
+	}
+}
+
+// rustDriver builds the driver in the user's cache.
+func rustDriver(t *testing.T) *exec.Cmd {
+	cache, err := os.UserCacheDir()
+	require.NoError(t, err)
+	project, target := filepath.Join(cache, "troupe-stock", "rust-driver"), filepath.Join(cache, "troupe-stock", "rust-target")
+	require.NoError(t, os.MkdirAll(filepath.Join(project, "src"), 0o755))
+	for _, name := range []string{"Cargo.toml", "src/main.rs"} { // cargo writes a lock file beside them
+		text, err := os.ReadFile(testdata(t, "matrix/rust/"+name))
+		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(project, name), text, 0o644)))
+	}
+	build := exec.CommandContext(t.Context(), "cargo", "build", "--quiet", "--target-dir", target)
+	build.Dir = project
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("Rust's cargo is needed: %v\n%s", err, out)
+	}
+	return exec.Command(filepath.Join(target, "debug", "driver"))
+}
+
+// driver is a running driver, behind its wire checker.
+type driver struct {
+	name    string
+	process *subprocess.Child
+	wire    *wireChecker
+	in, out *os.File
+	answers *bufio.Reader
+	stderr  logtest.Buffer
+
+	batches          int // the number of write commands so far
+	sent, successful int // writes so far
+}
+
+func startDriver(t *testing.T, name string, cmd *exec.Cmd, checker *wireChecker, timeout time.Duration) *driver {
+	t.Helper()
+	stdin, in, err := os.Pipe()
+	require.NoError(t, err)
+	out, stdout, err := os.Pipe()
+	require.NoError(t, err)
+	d := &driver{name: name, wire: checker, in: in, out: out, answers: bufio.NewReader(out)}
+	cmd.Args = append(cmd.Args, checker.addr(), fmt.Sprint(timeout.Milliseconds()))
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = t.TempDir(), stdin, stdout, &d.stderr
+	d.process, err = subprocess.Spawn(cmd)
+	require.NoError(t, errors.Join(err, stdin.Close(), stdout.Close()))
+	t.Cleanup(func() {
+		require.NoError(t, errors.Join(d.process.Kill(), in.Close(), out.Close()))
+		if text := d.stderr.String(); t.Failed() && text != "" {
+			t.Logf("%s has printed:\n%s", name, text[max(len(text)-1500, 0):])
+		}
+	})
+	return d
+}
+
+func (d *driver) ask(command string) (string, error) {
+	_, err := fmt.Fprintln(d.in, command)
+	if err := errors.Join(err, d.out.SetReadDeadline(time.Now().Add(2*waitTimeout))); err != nil {
+		return "", err
+	}
+	answer, err := d.answers.ReadString('\n')
+	if err != nil {
+		return "", fmt.Errorf("%s does not answer %q: %w", d.name, command, err)
+	}
+	return strings.TrimSpace(answer), nil
+}
+
+// write makes the client create znodes with names that it has not used yet.
+func (d *driver) write(size, count int) error {
+	d.batches++
+	answer, err := d.ask(fmt.Sprintf("write /writes/%s/%d. %d %d", d.name, d.batches, size, count))
+	if err != nil {
+		return err
+	}
+	successful, err := strconv.Atoi(answer)
+	d.sent, d.successful = d.sent+count, d.successful+successful
+	return err
+}
+
+// goDriverArg makes the test binary run as the driver of go-zookeeper, since only a process can be paused.
+const goDriverArg = "go-zookeeper-driver"
+
+type goDriver struct {
+	conn   *zk.Conn
+	cached sync.Map // values by path
+}
+
+func runGoDriver(address, timeoutMillis string) error {
+	timeout, err := time.ParseDuration(timeoutMillis + "ms")
+	if err != nil {
+		return err
+	}
+	d := new(goDriver)
+	d.conn, _, err = zk.Connect([]string{address}, timeout)
+	if err != nil {
+		return err
+	}
+	go d.follow("/cache", d.readChildren)
+	in := bufio.NewScanner(os.Stdin)
+	for in.Scan() {
+		var prefix string
+		var size, count int
+		if _, err := fmt.Sscanf(in.Text(), "write %s %d %d", &prefix, &size, &count); err == nil {
+			fmt.Println(d.write(prefix, size, count))
+			continue
+		}
+		var values []string
+		d.cached.Range(func(_, value any) bool {
+			if value != "" {
+				values = append(values, value.(string))
+			}
+			return true
+		})
+		fmt.Println(strings.Join(values, "|"))
+	}
+	return in.Err()
+}
+
+// follow reads a znode whenever its watch fires, until it is deleted.
+func (d *goDriver) follow(path string, read func(path string) (<-chan zk.Event, error)) {
+	for {
+		switch fired, err := read(path); {
+		case err == nil:
+			<-fired
+		case errors.Is(err, zk.ErrNoNode):
+			d.cached.Delete(path)
+			return
+		default: // a lost connection shows as many kinds of errors; the wire checker reports any error from the server
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+}
+
+func (d *goDriver) readChildren(path string) (<-chan zk.Event, error) {
+	names, _, fired, err := d.conn.ChildrenW(path)
+	for _, name := range names {
+		if _, known := d.cached.LoadOrStore(path+"/"+name, ""); !known {
+			go d.follow(path+"/"+name, d.readValue)
+		}
+	}
+	return fired, err
+}
+
+func (d *goDriver) readValue(path string) (<-chan zk.Event, error) {
+	data, _, fired, err := d.conn.GetW(path)
+	if err == nil {
+		d.cached.Store(path, string(data))
+	}
+	return fired, err
+}
+
+func (d *goDriver) write(prefix string, size, count int) int64 {
+	var writers sync.WaitGroup
+	var successful atomic.Int64
+	for i := range count {
+		writers.Go(func() {
+			if _, err := d.conn.Create(fmt.Sprint(prefix, i, "-"), make([]byte, size), zk.FlagSequence, zk.WorldACL(zk.PermAll)); err == nil {
+				successful.Add(1)
+			}
+		})
+	}
+	writers.Wait()
+	return successful.Load()
+}

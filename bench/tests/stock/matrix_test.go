@@ -1,0 +1,246 @@
+package stock_test
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/clienttest"
+	"troupe/actors/actortest/logtest"
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
+	"troupe/wire"
+	zkclient "troupe/wire/client"
+)
+
+// matrixTimeout is the drivers' session timeout. Rust's client drops a connection that is silent for two fifths of it, and
+// a throttled client waits for one fifth, which leaves room for a stall of the machine.
+const matrixTimeout = 20 * time.Second
+
+// matrix is an ensemble with a driver for each client library. All drivers prefer the same follower.
+type matrix struct {
+	*group
+	drivers   []*driver
+	preferred *servers.Server
+	full      bool // TROUPE_MATRIX=all: all clients, and each situation at full length
+
+	cache    map[int]int // the tree below /cache: the value of each entry
+	revision int         // the last entry number or value that was used
+}
+
+// TestMatrix runs client libraries through hard situations. After each, every cache must equal the tree, no write may
+// have happened twice, and the wire checker must have found no violation. TROUPE_LONG=1 runs a part, and
+// TROUPE_MATRIX=all everything.
+func TestMatrix(t *testing.T) {
+	m := &matrix{full: os.Getenv("TROUPE_MATRIX") == "all", cache: make(map[int]int)}
+	if m.full {
+		t.Setenv("TROUPE_LONG", "1") // a missing client is a failure
+	} else {
+		servertest.SkipUnlessLong(t)
+		t.Parallel()
+	}
+	m.start(t)
+	for _, s := range situations {
+		if !s.inGate && !m.full {
+			continue
+		}
+		t.Run(s.name, func(t *testing.T) {
+			if s.troupeOnly != "" && kind() != servers.Troupe {
+				t.Skip("Apache ZooKeeper has no ", s.troupeOnly)
+			}
+			s.run(m, t)
+			m.changeCache(t, 10) // the watches must have survived
+			for _, d := range m.drivers {
+				t.Run(d.name, func(t *testing.T) { m.verify(t, d, s.disconnects) })
+			}
+		})
+	}
+	for _, s := range m.Servers {
+		log, err := os.ReadFile(s.LogPath)
+		require.NoError(t, err)
+		for line := range strings.Lines(string(log)) {
+			if key := logtest.DuplicateKey(line); key != "" {
+				t.Errorf("a log line has the key %q twice: %s", key, line)
+			}
+		}
+	}
+}
+
+func (m *matrix) start(t *testing.T) {
+	spec := serverSpec(t, t.TempDir(), "maxClientCnxns=0", "maxSessionTimeout=120000")
+	spec.Env, spec.JVMHeap = []string{"GOMEMLIMIT=160MiB"}, "512m"
+	var err error
+	m.group, err = launch(t.Context(), ensemble, spec)
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the servers' logs:\n%s", m.logs())
+		}
+		require.NoError(t, m.Kill())
+	})
+	m.preferred = m.Servers[slices.IndexFunc(m.Servers, func(s *servers.Server) bool { return s.Addr == m.here })]
+	kinds := slices.DeleteFunc(slices.Clone(driverKinds), func(k driverKind) bool { return !k.inGate && !m.full })
+	ops := []wire.Request{createOp("/cache", nil), createOp("/burst", nil), createOp(burstPath, nil), createOp("/writes", nil)}
+	for _, k := range kinds {
+		ops = append(ops, createOp("/writes/"+k.name, nil))
+	}
+	m.apply(t, ops)
+	m.changeCache(t, 30)
+	for i, k := range kinds {
+		m.drivers = append(m.drivers, startDriver(t, k.name, k.command(t), m.newChecker(t, i+1), matrixTimeout))
+	}
+	for _, d := range m.drivers {
+		m.awaitCache(t, d)
+		d.wire.take()
+	}
+}
+
+// driverSources is the range of the addresses from which the drivers connect.
+const driverSources = "127.0.1.0/24"
+
+func (m *matrix) newChecker(t *testing.T, host int) *wireChecker {
+	return startWireChecker(t, net.IPv4(127, 0, 1, byte(host)), append([]string{m.here}, strings.Split(m.Addrs(), ",")...))
+}
+
+// connect opens a session that is no driver's, on any server.
+func (m *matrix) connect(t *testing.T) *zkclient.Conn {
+	t.Helper()
+	return clienttest.Dial(t, zkclient.Options{Servers: strings.Split(m.Addrs(), ","), SessionTimeout: waitTimeout, ConnectTimeout: waitTimeout})
+}
+
+func createOp(path string, data []byte) wire.Request {
+	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: data, ACL: wire.OpenACL}
+}
+
+// apply carries out writes in multis.
+func (m *matrix) apply(t *testing.T, ops []wire.Request) {
+	t.Helper()
+	c := m.connect(t)
+	for chunk := range slices.Chunk(ops, 500) {
+		_, err := c.Multi(wait.Context(t), chunk...)
+		require.NoError(t, err)
+	}
+	require.NoError(t, c.Close(wait.Context(t)))
+}
+
+// The entries of /cache have the form in which ClickHouse stores a user-defined function.
+func entryPath(entry int) string { return fmt.Sprintf("/cache/function_f%d.sql", entry) }
+
+func entryData(entry, value int) []byte {
+	return fmt.Appendf(nil, "CREATE FUNCTION f%d AS x -> %d", entry, value)
+}
+
+var entryPattern = regexp.MustCompile(`FUNCTION f(\d+) AS x -> (\d+)`)
+
+// changeCache deletes all entries of /cache but 20, updates those, and creates some more.
+func (m *matrix) changeCache(t *testing.T, creates int) {
+	t.Helper()
+	var ops []wire.Request
+	for i, entry := range slices.Sorted(maps.Keys(m.cache)) {
+		m.revision++
+		if i >= 20 {
+			delete(m.cache, entry)
+			ops = append(ops, &wire.Delete{Path: entryPath(entry), Version: -1})
+			continue
+		}
+		m.cache[entry] = m.revision
+		ops = append(ops, &wire.SetData{Path: entryPath(entry), Data: entryData(entry, m.revision), Version: -1})
+	}
+	for range creates {
+		m.revision++
+		m.cache[m.revision] = 0
+		ops = append(ops, createOp(entryPath(m.revision), entryData(m.revision, 0)))
+	}
+	m.apply(t, ops)
+}
+
+// awaitCache waits until a client's cache equals the tree.
+func (m *matrix) awaitCache(t *testing.T, d *driver) {
+	t.Helper()
+	var want []string
+	for entry, value := range m.cache {
+		want = append(want, string(entryData(entry, value)[len("CREATE "):]))
+	}
+	slices.Sort(want)
+	wait.Succeeds(t, d.name+"'s cache equals the tree", func() error {
+		dump, err := d.ask("dump")
+		require.NoError(t, err)
+		if got := slices.Sorted(slices.Values(entryPattern.FindAllString(dump, -1))); !slices.Equal(got, want) {
+			return fmt.Errorf("it has %d entries, %.300q; the tree has %d, %.300q", len(got), strings.Join(got, "|"), len(want), strings.Join(want, "|"))
+		}
+		return nil
+	})
+}
+
+// each runs a function for all drivers at once.
+func (m *matrix) each(t *testing.T, f func(*driver) error) {
+	var all sync.WaitGroup
+	for _, d := range m.drivers {
+		all.Go(func() {
+			if err := f(d); err != nil {
+				t.Errorf("%s: %v", d.name, err)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// verify checks what a situation has done to a client.
+func (m *matrix) verify(t *testing.T, d *driver, mayDisconnect bool) {
+	sent, successful := d.sent, d.successful
+	d.sent, d.successful = 0, 0
+	defer func() { // also if a wait fails, because a violation explains that
+		counts, violations := d.wire.take()
+		t.Logf("%d of %d writes succeeded; %d replies and events, %d new connections", successful, sent, counts.replies, counts.connections)
+		if len(violations) > 0 {
+			t.Errorf("%d violations on the wire, first: %s", len(violations), violations[0])
+		}
+		if !mayDisconnect && (counts.connections > 0 || successful < sent) {
+			t.Errorf("%d reconnects and %d failed writes, want none", counts.connections, sent-successful)
+		}
+		if counts.sessions > 0 && d.name != "clickhouse" { // ClickHouse never resumes a session
+			t.Error("the client has lost its session")
+		}
+	}()
+	m.awaitCache(t, d)
+	wait.Until(t, "every request has a reply", d.wire.allAnswered)
+	if stored := m.takeWrites(t, d); stored < successful || stored > sent {
+		t.Errorf("%d writes are in the tree, but %d were sent and %d succeeded", stored, sent, successful)
+	}
+}
+
+// takeWrites deletes the znodes that a client has written, and returns their number. It fails if one was created twice.
+func (m *matrix) takeWrites(t *testing.T, d *driver) int {
+	parent := "/writes/" + d.name
+	if d.name == "clickhouse" {
+		parent = "/maps/k/data"
+	}
+	c := m.connect(t)
+	require.NoError(t, c.Sync(wait.Context(t), parent))
+	names, _, err := c.Children(wait.Context(t), parent, false)
+	require.NoError(t, err)
+	require.NoError(t, c.Close(wait.Context(t)))
+	var deletes []wire.Request
+	seen := make(map[string]bool)
+	for _, name := range names {
+		write := sequenceSuffix.ReplaceAllString(name, "")
+		if seen[write] {
+			t.Errorf("the write %s happened twice", write)
+		}
+		seen[write] = true
+		deletes = append(deletes, &wire.Delete{Path: parent + "/" + name, Version: -1})
+	}
+	m.apply(t, deletes)
+	return len(names)
+}
+
+var sequenceSuffix = regexp.MustCompile(`-\d{10}$`)

@@ -1,0 +1,198 @@
+package stock_test
+
+import (
+	"bufio"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/wire"
+)
+
+// wireChecker is a proxy between one client and the servers. It checks that every reply answers exactly one request,
+// that replies other than those to pings are in order, and that no read fails because of the server's state.
+type wireChecker struct {
+	listener net.Listener
+	source   net.IP   // the client's address as the servers see it, which makes it a client of its own for fair queuing
+	servers  []string // tried in this order
+
+	mu         sync.Mutex
+	open       map[*checkedConn]bool
+	counts     wireCounts
+	violations []string
+}
+
+// wireCounts are the totals of a wireChecker.
+type wireCounts struct{ connections, sessions, replies int }
+
+// checkedConn has the unanswered requests of one connection.
+type checkedConn struct {
+	pending []sentRequest // without pings
+	pings   int
+}
+
+type sentRequest struct {
+	xid wire.Xid
+	op  wire.OpCode
+}
+
+func startWireChecker(t *testing.T, source net.IP, servers []string) *wireChecker {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	w := &wireChecker{listener: listener, source: source, servers: servers, open: make(map[*checkedConn]bool)}
+	go func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			go w.relay(client)
+		}
+	}()
+	return w
+}
+
+func (w *wireChecker) addr() string { return w.listener.Addr().String() }
+
+// relay forwards a connection to the first server that is up, until either side closes it.
+func (w *wireChecker) relay(client net.Conn) {
+	defer client.Close()
+	var server net.Conn
+	for _, addr := range w.servers {
+		if conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: w.source}}).Dial("tcp", addr); err == nil {
+			server = conn
+			break
+		}
+	}
+	if server == nil {
+		return
+	}
+	c, resumes := new(checkedConn), false
+	go func() {
+		defer server.Close()
+		w.forward(server, client, func(hello []byte) {
+			q, err := wire.DecodeConnectRequest(hello)
+			resumes = err == nil && q.Session != 0
+		}, c.onRequest)
+	}()
+	w.forward(client, server, func([]byte) {
+		w.open[c] = true
+		w.counts.connections++
+		if !resumes {
+			w.counts.sessions++
+		}
+	}, func(frame []byte) {
+		w.counts.replies++
+		if err := c.onReply(wire.NewDecoder(frame).ReplyHeader()); err != nil {
+			w.violations = append(w.violations, err.Error())
+		}
+	})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.open, c)
+}
+
+// forward copies frames. Before that, and under the lock, it passes the first to onHandshake and the others to onFrame.
+func (w *wireChecker) forward(to io.Writer, from io.Reader, onHandshake, onFrame func([]byte)) {
+	in, out := bufio.NewReader(from), bufio.NewWriter(to)
+	defer out.Flush()
+	for inspect := onHandshake; ; inspect = onFrame {
+		head, err := in.Peek(4)
+		if err != nil {
+			return
+		}
+		size := binary.BigEndian.Uint32(head)
+		if size > 1<<26 { // a four-letter word, by which some clients ask for the server's version
+			_, _ = in.WriteTo(to) // ends when either side closes the connection
+			return
+		}
+		frame := make([]byte, 4+size)
+		if _, err := io.ReadFull(in, frame); err != nil {
+			return
+		}
+		w.mu.Lock()
+		inspect(frame[4:])
+		w.mu.Unlock()
+		if _, err := out.Write(frame); err != nil || !hasFrame(in) && out.Flush() != nil {
+			return
+		}
+	}
+}
+
+// hasFrame reports whether a whole frame can be read without blocking.
+func hasFrame(in *bufio.Reader) bool {
+	head, _ := in.Peek(min(4, in.Buffered())) // cannot fail
+	return len(head) == 4 && in.Buffered()-4 >= int(binary.BigEndian.Uint32(head))
+}
+
+func (c *checkedConn) onRequest(frame []byte) {
+	d := wire.NewDecoder(frame)
+	if q := (sentRequest{wire.Xid(d.Int32()), wire.OpCode(d.Int32())}); q.op == wire.OpPing {
+		c.pings++
+	} else {
+		c.pending = append(c.pending, q)
+	}
+}
+
+func (c *checkedConn) onReply(h wire.ReplyHeader) error {
+	switch {
+	case h.Xid == wire.XidWatchEvent:
+	case h.Xid == wire.XidPing && c.pings == 0:
+		return fmt.Errorf("a ping reply without a ping: %+v", h)
+	case h.Xid == wire.XidPing:
+		c.pings--
+	case len(c.pending) == 0 || c.pending[0].xid != h.Xid:
+		return fmt.Errorf("the reply %+v is not that to the oldest of %d pending requests", h, len(c.pending))
+	default:
+		q := c.pending[0]
+		c.pending = c.pending[1:]
+		if !q.op.IsWrite() && h.Err != wire.OK && h.Err != wire.NoNode && h.Err != wire.NoWatcher {
+			return fmt.Errorf("%v failed with %v", q.op, h.Err)
+		}
+	}
+	return nil
+}
+
+// allAnswered reports whether the client is connected, and each of its requests has a reply.
+func (w *wireChecker) allAnswered() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for c := range w.open {
+		if len(c.pending)+c.pings > 0 {
+			return false
+		}
+	}
+	return len(w.open) > 0
+}
+
+// take returns the counts and the violations since its last call.
+func (w *wireChecker) take() (wireCounts, []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	counts, violations := w.counts, w.violations
+	w.counts, w.violations = wireCounts{}, nil
+	return counts, violations
+}
+
+func TestWireChecker_DetectsEachViolation(t *testing.T) {
+	get, set := sentRequest{1, wire.OpGetData}, sentRequest{2, wire.OpSetData}
+	for name, c := range map[string]struct {
+		conn  checkedConn
+		reply wire.ReplyHeader
+		valid bool
+	}{
+		"a reply in order":      {checkedConn{pending: []sentRequest{get, set}}, wire.ReplyHeader{Xid: 1}, true},
+		"a failed write":        {checkedConn{pending: []sentRequest{set}}, wire.ReplyHeader{Xid: 2, Err: wire.SystemError}, true},
+		"a failed read":         {checkedConn{pending: []sentRequest{get}}, wire.ReplyHeader{Xid: 1, Err: wire.SystemError}, false},
+		"a reply out of order":  {checkedConn{pending: []sentRequest{get, set}}, wire.ReplyHeader{Xid: 2}, false},
+		"a second reply":        {checkedConn{}, wire.ReplyHeader{Xid: 1}, false},
+		"an unsolicited ping":   {checkedConn{pending: []sentRequest{set}}, wire.ReplyHeader{Xid: wire.XidPing}, false},
+		"a ping behind a write": {checkedConn{pending: []sentRequest{set}, pings: 1}, wire.ReplyHeader{Xid: wire.XidPing}, true},
+	} {
+		if err := c.conn.onReply(c.reply); (err == nil) != c.valid {
+			t.Errorf("%s: violation = %v, want valid = %v", name, err, c.valid)
+		}
+	}
+}
