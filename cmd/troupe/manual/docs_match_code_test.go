@@ -66,10 +66,9 @@ func TestLimits_DocumentedLimitsMatchTheCode(t *testing.T) {
 		{"a connect request | 1 KiB", "actors/clientconn/session", `maxConnectRequestBytes\s+= 1 << 10`},
 		{"| 512, `globalOutstandingLimit`", "actors/clientconn/gateway", `maxOutstandingPerConn = 512`},
 		{"one per 4 KiB of request or reply", "cluster/fair", `UnitBytes = 4 << 10`},
-		{"latency plus 3 ms", "cluster/fair", `queueDelay = 3 \* time.Millisecond`},
-		{"to run low on memory | 2 % | 4 % |", "actors/admission", `minHolding\s+= 2\b`},
-		{"disconnected after 30 s", "actors/clientconn/session", `drainTimeout = 30 \* time.Second`},
-		{"events that a client does not read | 65,536", "actors/clientconn/session", `maxQueue = 1 << 16`},
+		{"grown by 2 % since", "actors/admission", `refuseGrowth\s+= 2\b`},
+		{"grown by 4 % since", "actors/admission", `evictGrowth\s+= 4\b`},
+		{"the session timeout, and at least 30 s", "actors/clientconn/session", `minDrainTimeout = 30 \* time.Second`},
 		{"a multiRead's results | 16 MiB", "actors/data/tree", `maxMultiRead = 16 << 20`},
 		{"a client's identities | 8 KiB", "actors/clientconn/session", `maxIdentities = 8 << 10`},
 	} {
