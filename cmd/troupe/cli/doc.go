@@ -10,4 +10,12 @@
 //
 // Package wire/client talks to the servers. The shell adds what zkCli does beyond
 // that: it checks paths before it sends them, walks trees (lister.go), and explains errors.
+//
+// # The line editor
+//
+// The shell has its own line editor (terminal.go), because it needs three things that no Go library has together: the
+// cursor moves by grapheme clusters, so that Korean text, combining accents and emoji in paths stay whole; watch events
+// are printed above the line while the user types; and names from the server are escaped before they are drawn.
+// chzyer/readline, its fork ergochat/readline, and golang.org/x/term edit and measure single runes, and peterh/liner
+// cannot print during a prompt. Bubble Tea's text input is a widget of a framework that would own the terminal.
 package cli
