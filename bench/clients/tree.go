@@ -1,15 +1,16 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"slices"
 	"strings"
-	"sync"
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/treewalk"
 )
 
 // Node is a znode's data, stat and ACL, as read from a server.
@@ -38,10 +39,20 @@ func (t Tree) Subtree(root string) Tree {
 // paths in the variadic argument may be deleted. If the context ends first, ReadTree closes the connection.
 func ReadTree(ctx context.Context, conn *client.Conn, root string, mayChange ...string) (Tree, error) {
 	defer context.AfterFunc(ctx, conn.Abandon)()
-	err := conn.Sync(ctx, "/")
 	t := Tree{}
-	for level := []string{root}; len(level) > 0 && err == nil; {
-		level, err = t.read(conn, level, mayChange)
+	err := conn.Sync(ctx, "/")
+	if err == nil {
+		read := func(batch []*treeEntry) error { return treewalk.Pipeline(ctx, conn, batch, readRequests, storeReply) }
+		err = treewalk.Walk(&treeEntry{Path: root}, readBatchSize, read, func(e *treeEntry) error {
+			mayBeDeleted := slices.ContainsFunc(mayChange, func(parent string) bool { return strings.HasPrefix(e.Path, parent+"/") })
+			switch err := e.Value.err; {
+			case err == nil:
+				t[e.Path] = e.Value.node
+			case !errors.Is(err, wire.NoNode) || !mayBeDeleted:
+				return fmt.Errorf("%s: %w", e.Path, err)
+			}
+			return nil
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the tree at %s: %w", conn.Server(), err)
@@ -49,49 +60,32 @@ func ReadTree(ctx context.Context, conn *client.Conn, root string, mayChange ...
 	return t, nil
 }
 
-// read adds the given znodes to the tree, using pipelined requests, and returns the paths of their children.
-func (t Tree) read(conn *client.Conn, paths, fleeting []string) (below []string, err error) {
-	var all sync.WaitGroup
-	var unsent error
-	ask := func(p string, req wire.Request, answered func(wire.Body)) {
-		all.Add(1)
-		failed := conn.Go(req, func(r client.Reply) { // callbacks run sequentially, so no lock is needed
-			defer all.Done()
-			r = r.Keep()
-			body, bad := r.Body()
-			for _, root := range fleeting {
-				if errors.Is(bad, wire.NoNode) && strings.HasPrefix(p, root+"/") {
-					return
-				}
-			}
-			if bad == nil {
-				answered(body)
-			} else if err == nil {
-				err = fmt.Errorf("%s: %w", FormatRequest(req), bad)
-			}
-		})
-		if failed != nil {
-			unsent = failed
-			all.Done()
+// readBatchSize is the number of znodes that ReadTree reads at a time.
+const readBatchSize = 500
+
+// readResult is a znode, or the first error in reading it.
+type readResult struct {
+	node Node
+	err  error
+}
+
+type treeEntry = treewalk.Entry[readResult]
+
+func readRequests(e *treeEntry) []wire.Request {
+	return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}, &wire.GetChildren{Path: e.Path}}
+}
+
+func storeReply(e *treeEntry, r client.Reply) {
+	body, err := r.Body()
+	e.Value.err = cmp.Or(e.Value.err, err)
+	switch b := body.(type) {
+	case *wire.DataReply:
+		e.Value.node = Node{Data: string(b.Data), DataIsNull: b.Data == nil, Stat: b.Stat}
+	case *wire.ACLReply:
+		e.Value.node.ACL = fmt.Sprint(b.ACL)
+	case *wire.NamesReply:
+		for _, name := range b.Names {
+			e.AddChild(name)
 		}
 	}
-	for _, p := range paths {
-		ask(p, &wire.GetData{Path: p}, func(b wire.Body) {
-			r := b.(*wire.DataReply)
-			t[p] = Node{Data: string(r.Data), DataIsNull: r.Data == nil, Stat: r.Stat}
-		})
-		ask(p, &wire.GetACL{Path: p}, func(b wire.Body) {
-			if n, there := t[p]; there {
-				n.ACL = fmt.Sprint(b.(*wire.ACLReply).ACL)
-				t[p] = n
-			}
-		})
-		ask(p, &wire.GetChildren{Path: p}, func(b wire.Body) {
-			for _, name := range b.(*wire.NamesReply).Names {
-				below = append(below, path.Join(p, name))
-			}
-		})
-	}
-	all.Wait()
-	return below, errors.Join(err, unsent)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"troupe/wire"
+	"troupe/wire/treewalk"
 )
 
 // duInFlight is the maximum number of outstanding reads of the du command.
@@ -20,15 +21,14 @@ type usage struct {
 	Znodes int64  `json:"znodes"`
 }
 
-// duNode is a znode that the du command has yet to read. It points to the subtree total to which its size is added.
-type duNode struct {
-	path string
-	of   *usage
-
-	children []string
-	stat     wire.Stat
-	err      error
+// duZnode is what the du command has read of a znode.
+type duZnode struct {
+	subtree *usage // the total to which its size is added; nil for the root
+	stat    wire.Stat
+	err     error
 }
+
+type duEntry = treewalk.Entry[duZnode]
 
 // du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports each
 // znode that it lacks permission to read, prints the rest, and then fails.
@@ -37,29 +37,17 @@ func du(c *call) error {
 	if err != nil {
 		return err
 	}
-	names, stat, err := c.Children(c.ctx, path, false)
-	if err != nil {
-		return explain(err, path)
-	}
-	subtrees, todo := make([]usage, len(names)), make([]duNode, len(names))
-	for i, name := range names {
-		subtrees[i].Path = child(path, name)
-		todo[i] = duNode{path: subtrees[i].Path, of: &subtrees[i]}
-	}
-	denied, err := c.measure(todo)
+	total, subtrees, denied, err := c.measure(path)
 	if err != nil {
 		return err
 	}
-	total := usage{path, int64(stat.DataLength), 1}
-	slices.SortFunc(subtrees, func(a, b usage) int {
+	slices.SortFunc(subtrees, func(a, b *usage) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(b.Znodes, a.Znodes), cmp.Compare(a.Path, b.Path))
 	})
-	for _, u := range subtrees {
-		if total.Bytes, total.Znodes = total.Bytes+u.Bytes, total.Znodes+u.Znodes; !c.flag('s') {
+	if !c.flag('s') {
+		for _, u := range subtrees {
 			c.line("%d\t%d\t%s", u.Bytes, u.Znodes, u.Path)
 		}
-	}
-	if !c.flag('s') {
 		c.field("subtrees", subtrees)
 	}
 	c.line("%d\t%d\t%s", total.Bytes, total.Znodes, total.Path)
@@ -71,34 +59,53 @@ func du(c *call) error {
 	return nil
 }
 
-// measure walks the given znodes and their descendants, and adds their sizes to their subtrees' totals. It returns the
-// number of znodes that it lacks permission to read. The walk is depth first, to keep few paths in memory.
-func (c *call) measure(todo []duNode) (denied int, err error) {
-	for len(todo) > 0 {
-		rest := max(0, len(todo)-duInFlight)
-		batch := slices.Clone(todo[rest:])
-		todo = todo[:rest]
-		var all sync.WaitGroup
-		for i := range batch {
-			n := &batch[i]
-			all.Go(func() { n.children, n.stat, n.err = c.Children(c.ctx, n.path, false) })
+// measure returns the size of the subtree at root, and those of its children's subtrees. It also counts the znodes that
+// it lacks permission to read.
+func (c *call) measure(root string) (total usage, subtrees []*usage, denied int, err error) {
+	total, subtrees = usage{Path: root}, []*usage{}
+	err = treewalk.Walk(&duEntry{Path: root}, duInFlight, c.readSizes, func(e *duEntry) error {
+		z := e.Value
+		if z.subtree != nil && z.subtree.Path == e.Path {
+			subtrees = append(subtrees, z.subtree)
 		}
-		all.Wait()
-		for _, n := range batch {
-			switch {
-			case errors.Is(n.err, wire.NoNode): // deleted meanwhile
-			case errors.Is(n.err, wire.NoAuth):
-				denied++
-				c.warn(explain(n.err, n.path).Error())
-			case n.err != nil:
-				return denied, explain(n.err, n.path)
-			default:
-				n.of.Bytes, n.of.Znodes = n.of.Bytes+int64(n.stat.DataLength), n.of.Znodes+1
-				for _, name := range n.children {
-					todo = append(todo, duNode{path: child(n.path, name), of: n.of})
+		switch {
+		case z.err == nil:
+			total.add(z.stat)
+			if z.subtree != nil {
+				z.subtree.add(z.stat)
+			}
+		case e.Path != root && errors.Is(z.err, wire.NoNode): // deleted meanwhile
+		case e.Path != root && errors.Is(z.err, wire.NoAuth):
+			denied++
+			c.warn(explain(z.err, e.Path).Error())
+		default:
+			return explain(z.err, e.Path)
+		}
+		return nil
+	})
+	return total, subtrees, denied, err
+}
+
+func (u *usage) add(znode wire.Stat) {
+	u.Bytes += int64(znode.DataLength)
+	u.Znodes++
+}
+
+func (c *call) readSizes(batch []*duEntry) error {
+	var reads sync.WaitGroup
+	for _, e := range batch {
+		reads.Go(func() {
+			var names []string
+			names, e.Value.stat, e.Value.err = c.Children(c.ctx, e.Path, false)
+			for _, name := range names {
+				child := e.AddChild(name)
+				child.Value.subtree = e.Value.subtree
+				if child.Value.subtree == nil {
+					child.Value.subtree = &usage{Path: child.Path}
 				}
 			}
-		}
+		})
 	}
-	return denied, nil
+	reads.Wait()
+	return nil
 }

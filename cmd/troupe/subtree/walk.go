@@ -7,18 +7,17 @@ import (
 	"strings"
 
 	"troupe/wire"
+	"troupe/wire/treewalk"
 )
 
-// readAhead limits the znodes that Walk reads before it visits the next one.
-const readAhead = 4 * readBatch
-
-// entry is a znode that Walk has yet to visit.
-type entry struct {
+// walked is what Walk has read of a znode.
+type walked struct {
 	Node
-	stat          wire.Stat
-	read, deleted bool
-	children      []*entry
+	stat    wire.Stat
+	deleted bool
 }
+
+type entry = treewalk.Entry[walked]
 
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
 // for which the optional skip returns true. It fails if a znode or its ACL cannot be read. The result is not a
@@ -27,47 +26,16 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	if c.reserved(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
-	for stack := []*entry{{Node: Node{Path: root}}}; len(stack) > 0; {
-		e := stack[len(stack)-1]
-		if !e.read {
-			if err := c.prefetch(ctx, stack, skip); err != nil {
-				return err
-			}
-		}
-		stack[len(stack)-1] = nil
-		stack = stack[:len(stack)-1]
-		if e.deleted && e.Path == root {
+	read := func(batch []*entry) error { return c.fetch(ctx, batch, skip) }
+	return treewalk.Walk(&entry{Path: root}, readBatch, read, func(e *entry) error {
+		switch {
+		case !e.Value.deleted:
+			return visit(e.Value.Node, e.Value.stat)
+		case e.Path == root:
 			return fmt.Errorf("%s: %w", QuotePath(root), wire.NoNode)
 		}
-		if e.deleted {
-			continue
-		}
-		if err := visit(e.Node, e.stat); err != nil {
-			return err
-		}
-		slices.Reverse(e.children)
-		stack = append(stack, e.children...)
-	}
-	return nil
-}
-
-// prefetch reads the entries at the top of the stack, and then their descendants, level by level.
-func (c *Conn) prefetch(ctx context.Context, stack []*entry, skip func(string) bool) error {
-	var queue []*entry
-	for i := len(stack) - 1; i >= 0 && len(queue) < readBatch && !stack[i].read; i-- {
-		queue = append(queue, stack[i])
-	}
-	for done := 0; done < len(queue); {
-		batch := queue[done:min(done+readBatch, len(queue))]
-		if err := c.fetch(ctx, batch, skip); err != nil {
-			return err
-		}
-		done += len(batch)
-		for _, e := range batch {
-			queue = append(queue, e.children[:min(len(e.children), readAhead-len(queue))]...)
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool) error {
@@ -82,17 +50,19 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 	var requests []wire.Request
 	var of []*entry
 	for i, e := range batch {
-		s := &states[i]
-		if e.read, e.deleted = true, s.code == wire.NoNode; e.deleted {
+		s, n := &states[i], &e.Value
+		n.Path, n.deleted = e.Path, s.code == wire.NoNode
+		if n.deleted {
 			continue
 		}
 		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, masked) {
-			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
+			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. "+
+				"Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
 		}
-		e.Data, e.ACL, e.stat = s.data, s.acl, s.stat
-		e.Version, e.Aversion, e.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
+		n.Data, n.ACL, n.stat = s.data, s.acl, s.stat
+		n.Version, n.Aversion, n.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
 		if s.stat.EphemeralOwner != 0 {
-			e.Kind = wire.Ephemeral
+			n.Kind = wire.Ephemeral
 		} else if c.kinds {
 			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
 		}
@@ -107,17 +77,18 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 	for i, e := range of {
 		switch body := replies[i].body.(type) {
 		case *wire.NodeKindReply:
-			e.Kind, e.TTL = body.Kind, body.TTL
+			e.Value.Kind, e.Value.TTL = body.Kind, body.TTL
 		case *wire.NamesReply:
 			slices.Sort(body.Names)
-			e.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
+			e.Value.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
 			for _, name := range body.Names {
 				if path := ChildPath(e.Path, name); !c.reserved(path) && (skip == nil || !skip(path)) {
-					e.children = append(e.children, &entry{Node: Node{Path: path}})
+					e.AddChild(name)
 				}
 			}
 		default:
-			if e.deleted = true; replies[i].code != wire.NoNode {
+			e.Value.deleted = true
+			if replies[i].code != wire.NoNode {
 				return fmt.Errorf("read %s: %w", QuotePath(e.Path), replies[i].code)
 			}
 		}
