@@ -19,6 +19,7 @@ import (
 
 	"troupe/bench/servers/lan"
 	"troupe/bench/servers/mesh"
+	"troupe/persistence/durable"
 )
 
 // ca signs the certificates with which the servers of a run authenticate each other.
@@ -72,7 +73,7 @@ func (a *ca) issue(e *mesh.Ensemble) error {
 			return err
 		}
 		both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-		if err := replaceFile(keyStore(e.Dir(i)), both); err != nil {
+		if err := installStore(keyStore(e.Dir(i)), both); err != nil {
 			return err
 		}
 	}
@@ -86,22 +87,19 @@ func trust(e *mesh.Ensemble, all ...*ca) error {
 		texts = append(texts, a.text)
 	}
 	for i := range e.Servers {
-		if err := replaceFile(trustStore(e.Dir(i)), bytes.Join(texts, nil)); err != nil {
+		if err := installStore(trustStore(e.Dir(i)), bytes.Join(texts, nil)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// replaceFile replaces a file atomically, so that no server reads a partial one.
-func replaceFile(file string, content []byte) error {
+// installStore writes a key or trust store atomically, so that no server reads a partial one.
+func installStore(file string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	if err := os.WriteFile(file+".new", content, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
+	return durable.WriteFile(file, content, 0o600)
 }
 
 // issueInitialCerts creates a CA, and issues each server's initial certificate.

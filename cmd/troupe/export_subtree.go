@@ -43,7 +43,7 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 		if err := write(out); err != nil {
 			return err
 		}
-	} else if err := replaceFile(file, write); err != nil {
+	} else if err := writeExportFile(file, write); err != nil {
 		return err
 	} else {
 		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.QuotePath(root))
@@ -57,8 +57,8 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 	return nil
 }
 
-// replaceFile writes a file that only its owner can read, completely or not at all. A device or a pipe is written directly.
-func replaceFile(path string, write func(io.Writer) error) error {
+// writeExportFile writes a file that only its owner can read, completely or not at all. A device or a pipe is written directly.
+func writeExportFile(path string, write func(io.Writer) error) error {
 	// Replace the file that a symbolic link points to, and keep the link. /dev/stdout is a link too, but to an open file.
 	if target, err := filepath.EvalSymlinks(path); err == nil && !strings.HasPrefix(path, "/dev/") {
 		path = target
@@ -70,15 +70,5 @@ func replaceFile(path string, write func(io.Writer) error) error {
 		}
 		return errors.Join(write(f), f.Close())
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".troupe-export-")
-	if err != nil {
-		return err
-	}
-	if err = errors.Join(write(f), f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return durable.SyncDir(filepath.Dir(path))
+	return durable.Replace(path, 0o600, func(f *os.File) error { return write(f) })
 }

@@ -18,7 +18,7 @@ func TestExport_ToSymlinkReplacesTargetOnlyOnSuccess(t *testing.T) {
 		failure error
 		want    string
 	}{{io.ErrUnexpectedEOF, "old"}, {nil, "new"}} {
-		err := replaceFile(link, func(w io.Writer) error {
+		err := writeExportFile(link, func(w io.Writer) error {
 			_, err := io.WriteString(w, "new")
 			return errors.Join(err, c.failure)
 		})

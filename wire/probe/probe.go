@@ -48,17 +48,22 @@ func FourLetterWordTLS(ctx context.Context, settings func(host string) *tls.Conf
 		host, _, _ := net.SplitHostPort(addr) // cannot fail: the address has just been dialed
 		conn = tls.Client(conn, settings(host))
 	}
-	defer conn.Close()
-	deadline, _ := ctx.Deadline()
-	if err := conn.SetDeadline(deadline); err != nil {
-		return "", fmt.Errorf("%s: %w", word, err)
-	}
-	if _, err := io.WriteString(conn, word); err != nil {
-		return "", fmt.Errorf("%s: %w", word, err)
-	}
-	answer, err := io.ReadAll(io.LimitReader(conn, wordMaxReply))
+	answer, err := Exchange(ctx, conn, []byte(word), wordMaxReply)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", word, err)
 	}
 	return string(answer), nil
+}
+
+// Exchange sends a request, such as a four-letter word, and reads up to limit bytes until the server closes the connection.
+// It gives up when ctx ends, and closes the connection in any case. With an error, it returns what it has read so far.
+func Exchange(ctx context.Context, conn net.Conn, request []byte, limit int64) ([]byte, error) {
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() {
+		_ = conn.SetDeadline(time.Now()) // fails only if the connection is closed, which ends the exchange too
+	})()
+	if _, err := conn.Write(request); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(conn, limit))
 }

@@ -3,11 +3,12 @@ package apache
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"regexp"
 	"strconv"
 	"time"
+
+	"troupe/wire/probe"
 )
 
 // ErrTakenOver reports that the other servers have taken over from the old ensemble while this one was down.
@@ -32,20 +33,8 @@ func (e *OldEnsemble) takenOver(ctx context.Context) bool {
 
 // srvr returns a server's answer to the four-letter word srvr, or "" if there is none.
 func srvr(ctx context.Context, address string) string {
-	conn, err := (&net.Dialer{Timeout: askTimeout}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return ""
-	}
-	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
-		return ""
-	}
-	if _, err := conn.Write([]byte("srvr")); err != nil {
-		return ""
-	}
-	b, err := io.ReadAll(io.LimitReader(conn, 64<<10))
-	if err != nil {
-		return ""
-	}
-	return string(b)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	answer, _ := probe.FourLetterWord(ctx, address, "srvr") // the answer is empty after an error
+	return answer
 }

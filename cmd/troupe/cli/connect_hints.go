@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"troupe/wire/client"
+	"troupe/wire/probe"
 )
 
 // probeTimeout is how long a server may take to answer a four-letter word.
@@ -55,12 +57,9 @@ func askSrvr(server string, settings func(host string) *tls.Config) (result stri
 		host, _, _ := net.SplitHostPort(server) // cannot fail: the address was just dialed, so it has a port
 		c = tls.Client(c, settings(host))
 	}
-	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(probeTimeout)) // if this fails, the next read or write fails too
-	if _, err := io.WriteString(c, "srvr"); err != nil {
-		return "", false
-	}
-	b, err := io.ReadAll(io.LimitReader(c, 100))
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	b, err := probe.Exchange(ctx, c, []byte("srvr"), 100)
 	if len(b) == 0 {
 		return "", !errors.Is(err, os.ErrDeadlineExceeded)
 	}

@@ -2,12 +2,12 @@ package cli
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"troupe/persistence/durable"
 )
 
 const (
@@ -44,7 +44,7 @@ func openHistoryAt(name string) (*historyFile, error) {
 	}
 	if extra := len(h.lines) - maxHistoryLines; extra > 0 {
 		h.lines = h.lines[extra:]
-		if err := replaceFile(name, strings.Join(h.lines, "\n")+"\n"); err != nil {
+		if err := durable.Replace(name, 0o600, durable.Content([]byte(strings.Join(h.lines, "\n")+"\n"))); err != nil {
 			return h, fmt.Errorf("shorten history: %w", err)
 		}
 	}
@@ -53,19 +53,6 @@ func openHistoryAt(name string) (*historyFile, error) {
 		return h, fmt.Errorf("open history: %w", err)
 	}
 	return h, nil
-}
-
-// replaceFile atomically replaces a file through a temporary file. A temporary file left by a crash is overwritten by
-// the next call.
-func replaceFile(name, text string) error {
-	next := name + ".new"
-	if err := os.WriteFile(next, []byte(text), 0o600); err != nil {
-		return errors.Join(err, os.Remove(next))
-	}
-	if err := os.Rename(next, name); !errors.Is(err, fs.ErrNotExist) { // otherwise another shell has just renamed the same temporary file
-		return err
-	}
-	return nil
 }
 
 // Add adds a line, unless it is empty or the same as the last one. A line with a password

@@ -1,19 +1,18 @@
 package daemon
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"regexp"
 	"time"
 
 	"troupe/actors/config"
 	"troupe/wire"
+	"troupe/wire/probe"
 )
 
 const (
@@ -94,16 +93,7 @@ func exchange(ctx context.Context, cfg *config.Config, request []byte, limit int
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetDeadline(deadline); err != nil {
-			return nil, err
-		}
-	}
-	if _, err := conn.Write(request); err != nil {
-		return nil, err
-	}
-	return io.ReadAll(bufio.NewReader(io.LimitReader(conn, limit)))
+	return probe.Exchange(ctx, conn, request, limit)
 }
 
 // Ping returns an error if nothing answers on cfg's client port. An unavailable server also answers.
