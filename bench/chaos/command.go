@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,7 @@ const long = `Inject faults into an ensemble of real processes, and check what i
   troupe chaos --servers 5 --for 10m --faults kill-leader,isolate-leader --seed 42
   troupe chaos --target apache --faults kill-leader,kill-follower
   troupe chaos --target troupe,apache --rounds 5 --for 2m
+  troupe chaos --workload recipes             competing holders of 'troupe lock'
   troupe chaos --list                         list all faults and checks
 
 The command starts the servers, each as a process. If this machine allows network
@@ -32,6 +34,9 @@ namespaces (this needs root's rights or unprivileged user namespaces, and
 /dev/net/tun), they have a network of their own, which can lose and delay packets.
 Sessions on all servers read and write all the time. Their requests and the replies
 are checked at the end. The same seed, faults and time make the same plan.
+
+With --workload recipes, several client machines run 'troupe lock', 'register' and
+'mirror' as processes instead, and faults also hit those machines.
 
 The last line names the directory with the report, the history of all requests, and
 the servers' logs and data. The exit status is 1 if a check is violated or if the run
@@ -65,8 +70,13 @@ func New() *cobra.Command {
 			for _, f := range faults {
 				o.Faults = append(o.Faults, Fault(f))
 			}
-			if slices.Equal(faults, []string{"all"}) {
-				o.Faults, o.faultsNamed = allFaultNames(), false
+			switch {
+			case o.Workload != RequestsWorkload && o.Workload != RecipesWorkload:
+				return fmt.Errorf("workload %q: want requests or recipes", o.Workload)
+			case slices.Equal(faults, []string{"all"}):
+				o.Faults, o.faultsNamed = allFaultNames(o.Workload), false
+			case o.Workload == RecipesWorkload && !o.faultsNamed:
+				o.Faults = defaultRecipeFaults
 			}
 			return runAll(cmd, o, targets, rounds)
 		},
@@ -74,6 +84,7 @@ func New() *cobra.Command {
 	fs := cmd.Flags()
 	fs.SortFlags = false
 	fs.StringSliceVar(&targets, "target", targets, "troupe, apache, or both, one after the other")
+	fs.StringVar(&o.Workload, "workload", o.Workload, "requests or recipes")
 	fs.IntVar(&rounds, "rounds", rounds, "runs of each target, with consecutive seeds")
 	fs.IntVar(&o.Voters, "servers", o.Voters, "number of voters")
 	fs.IntVar(&o.Observers, "observers", 0, "number of observers")
@@ -84,6 +95,8 @@ func New() *cobra.Command {
 	fs.StringVar(&network, "network", network, "network between the servers: lan (a private one, in network namespaces), proxies, loopback, or auto")
 	fs.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the plan")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
+	fs.IntVar(&o.Holders, "holders", o.Holders, "recipes: machines that compete for the lock")
+	fs.DurationVar(&o.SessionTimeout, "session-timeout", o.SessionTimeout, "recipes: the session timeout of the commands")
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault")
 	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
@@ -133,6 +146,10 @@ func printList(w io.Writer) error {
 	for _, c := range checks.AllChecks {
 		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
 	}
+	fmt.Fprintln(t, "\nchecks of --workload recipes")
+	for _, c := range recipeChecks {
+		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
+	}
 	return t.Flush()
 }
 
@@ -150,6 +167,7 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 	defer stop()
 	o.Progress = cmd.ErrOrStderr()
 	var all RunComparison
+	recipesViolated := false
 	for round := range rounds {
 		for _, target := range targets {
 			run := o
@@ -159,6 +177,14 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 			}
 			if run.Faults, err = run.injectableFaults(); err != nil {
 				return err
+			}
+			if o.Workload == RecipesWorkload {
+				violated, err := runAndReportRecipes(ctx, run, cmd.OutOrStdout())
+				if err != nil {
+					return err
+				}
+				recipesViolated = recipesViolated || violated
+				continue
 			}
 			report, err := Run(ctx, run)
 			if err != nil {
@@ -176,10 +202,18 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 	if _, e := fmt.Fprintf(cmd.OutOrStdout(), "\nAll of it is in %s\n", o.Dir); err != nil || e != nil {
 		return errors.Join(err, e)
 	}
-	if all.HasViolations() {
+	if recipesViolated || all.HasViolations() {
 		return errViolated
 	}
 	return nil
+}
+
+func runAndReportRecipes(ctx context.Context, o Options, out io.Writer) (violated bool, err error) {
+	report, err := RunRecipes(ctx, o)
+	if err != nil {
+		return false, fmt.Errorf("%w; the files of the run are in %s", err, o.Dir)
+	}
+	return len(report.Violations) > 0, errors.Join(report.Save(o.Dir), report.Write(out))
 }
 
 // binaryPath returns the absolute path of the servers' binary.

@@ -8,5 +8,8 @@
 // The plan and the checks do no I/O, so a check finds the same violations in a history that was saved. An
 // operation with an unknown outcome may have been applied or not; both are right.
 //
+// The workload "recipes" (the files recipe_*.go) uses the same plan and faults. Its clients are processes of the commands
+// lock, register and mirror, and are checked while they run.
+//
 // Most faults and all checks work with any server of the protocol, so Apache ZooKeeper can be tested, too.
 package chaos

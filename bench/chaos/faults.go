@@ -79,7 +79,12 @@ const (
 	pauses
 	// silent marks a fault during which servers receive nothing from each other, while their connections stay open.
 	silent
+	// hitsClients marks a fault that hits the client machines of the workload "recipes".
+	hitsClients
 )
+
+// clientFault has the traits of every fault that hits clients.
+const clientFault = hitsClients | exclusive | optIn
 
 // has reports whether a fault has a trait.
 func (f *FaultInfo) has(t trait) bool { return f.traits&t != 0 }
@@ -135,12 +140,22 @@ var Faults = []FaultInfo{
 	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", sharedMembership, exclusive, demote},
 	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again", sharedMembership, exclusive | optIn, remove},
 	{RenewCertificates, "all servers get certificates of a new authority while they run, and one is killed and started again (needs --tls)", certificates, optIn, rotateCA},
+	{IsolateHolder, "recipes: the lock's holder is partitioned from all servers", nothing, clientFault, againstHolder(isolateHolder)},
+	{IsolateHolderServer, "recipes: the holder reaches only one follower, which is partitioned from the other servers",
+		cuts, clientFault, againstHolder(isolateHolderServer)},
+	{KillHolder, "recipes: SIGKILL for the holder's troupe lock, but not for its command", nothing, clientFault, againstHolder(killHolder)},
+	{PauseHolder, "recipes: SIGSTOP for all processes of the holder; later SIGCONT", nothing, clientFault, againstHolder(pauseHolder)},
+	{PauseWrapper, "recipes: SIGSTOP for the holder's troupe lock, but not for its command", nothing, clientFault, againstHolder(pauseWrapper)},
+	{LoseReplies, "recipes: clients lose one reply in four, with its connection", nothing, clientFault, loseReplies},
+	{EmptyLock, "recipes: all contenders exit, and start again when the lock's directory is gone", nothing, clientFault, emptyLock},
 }
 
-// allFaultNames returns the names of all faults.
-func allFaultNames() (all []Fault) {
+// allFaultNames returns the names of all faults of a workload.
+func allFaultNames(workload string) (all []Fault) {
 	for _, f := range Faults {
-		all = append(all, f.Fault)
+		if workload == RecipesWorkload || !f.has(hitsClients) {
+			all = append(all, f.Fault)
+		}
 	}
 	return all
 }
@@ -193,6 +208,8 @@ func (o *Options) CheckInjectable(f Fault) error {
 	switch {
 	case err != nil:
 		return err
+	case f.info().has(hitsClients) && o.Workload != RecipesWorkload:
+		return fmt.Errorf("fault %s needs --workload recipes", f)
 	case f.info().needs == certificates && !o.TLS:
 		return fmt.Errorf("fault %s needs servers that authenticate each other with certificates (--tls)", f)
 	case f.info().needs != commands:

@@ -21,11 +21,12 @@ type injector struct {
 	ctx     context.Context
 	leader  int // the server that led when the step began
 	rnd     *rand.Rand
-	hit     []int        // servers that a fault has hit
-	ended   []int        // servers that a fault has killed, and that the repair will restart
-	damaged map[int]bool // servers with damaged files, from this step or an earlier one
-	voters  int          // number of voters, which precede the observers
-	ca      **ca         // signs the servers' certificates; CA rotation replaces it
+	hit     []int           // servers that a fault has hit
+	ended   []int           // servers that a fault has killed, and that the repair will restart
+	damaged map[int]bool    // servers with damaged files, from this step or an earlier one
+	voters  int             // number of voters, which precede the observers
+	recipes *recipeWorkload // nil for the other workload
+	ca      **ca            // signs the servers' certificates; CA rotation replaces it
 	// Functions that repair the faults. undo runs first, in reverse order, and ends pauses and partitions. starts runs
 	// next, and restarts servers.
 	undo, starts []func() error
@@ -33,7 +34,8 @@ type injector struct {
 
 func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map[int]bool, seed uint64) (*injector, error) {
 	leader, err := e.Leader(ctx)
-	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, rnd: rand.New(rand.NewPCG(seed, 0))}, err
+	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, recipes: o.recipes,
+		rnd: rand.New(rand.NewPCG(seed, 0))}, err
 }
 
 // between returns a random duration in a range.

@@ -40,12 +40,18 @@ type Options struct {
 	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
 	Progress          io.Writer     // receives one line per fault
+
+	Workload       string          // RequestsWorkload or RecipesWorkload
+	Holders        int             // the number of client machines of the workload "recipes"
+	SessionTimeout time.Duration   // of the commands on those machines
+	recipes        *recipeWorkload // set while that workload runs
 }
 
 // Defaults returns the default options of "troupe chaos".
 func Defaults() Options {
 	o := Options{Target: string(servers.Troupe), Voters: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
-		Network: NamespaceNetwork, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard}
+		Network: NamespaceNetwork, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard,
+		Workload: RequestsWorkload, Holders: 3, SessionTimeout: 6 * time.Second}
 	for _, f := range Faults {
 		if !f.has(optIn) {
 			o.Faults = append(o.Faults, f.Fault)
@@ -62,6 +68,9 @@ func (o *Options) check() error {
 	}
 	wrong.CheckRange("servers", o.Voters, 3, 9)
 	wrong.CheckRange("observers", o.Observers, 0, 9)
+	if o.Workload == RecipesWorkload {
+		wrong.CheckRange("holders", o.Holders, 2, 100)
+	}
 	if o.TLS && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe's servers can have certificates here"))
 	}
@@ -95,13 +104,22 @@ type FaultEvent struct {
 // Run injects faults into an ensemble and checks the history that its clients have recorded. Violations, including a
 // failure to recover, are returned in the report; an error means that there is no report. All servers have exited when
 // Run returns.
-func Run(ctx context.Context, o Options) (_ *Report, err error) {
+func Run(ctx context.Context, o Options) (r *Report, err error) {
+	err = o.withEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
+		r, err = o.test(ctx, e)
+		return err
+	})
+	return r, err
+}
+
+// withEnsemble checks the options, starts the ensemble, calls test, and kills the servers.
+func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) error) (err error) {
 	if err := o.check(); err != nil {
-		return nil, err
+		return err
 	}
 	if o.Target == string(servers.Apache) {
 		if err := servers.CheckInstalled(servers.Apache); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
@@ -109,6 +127,8 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
 		spec.Binary = o.Binary
+	} else if o.Workload == RecipesWorkload {
+		spec.Args = []string{"-D" + expiryCheckLine}
 	}
 	if o.LinearizableReads { // added first, so that --config can override the setting to show that the check then fails
 		spec.Config = append([]string{"linearizableReads=true"}, spec.Config...)
@@ -119,26 +139,26 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	spec.Partitionable = o.Network != LoopbackNetwork
 	if o.Network == NamespaceNetwork {
 		if spec.LAN, err = lan.New(o.Voters+o.Observers, o.Seed); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	e, err := mesh.New(spec)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, e.Kill()) }()
 	if o.TLS {
 		if o.ca, err = issueInitialCerts(e); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := report.Progressf(o.Progress, "%s: starting %d servers, seed %d", o.Target, o.Voters, o.Seed); err != nil {
-		return nil, err
+		return err
 	}
 	if err := e.Start(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	return o.test(ctx, e)
+	return test(e)
 }
 
 // cooldown is how long the load continues after the last fault.
@@ -187,7 +207,7 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 			return events, all, err
 		}
 		all = append(all, u)
-		event, err := o.step(ctx, e, c, damaged, s)
+		event, err := o.step(ctx, e, c.StartTime, damaged, s)
 		if err != nil {
 			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.ConcurrentFault), event.InjectedAt.Seconds(), err)
 		}
@@ -207,22 +227,22 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 }
 
 // step injects one step of the fault plan, repairs it, and waits until all servers serve.
-func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
+func (o *Options) step(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
 	in, err := o.newInjector(ctx, e, damaged, s.Seed)
 	if err != nil {
 		return event, err
 	}
-	event = FaultEvent{Fault: s.Fault, ConcurrentFault: s.ConcurrentFault, InjectedAt: time.Since(c.StartTime)}
+	event = FaultEvent{Fault: s.Fault, ConcurrentFault: s.ConcurrentFault, InjectedAt: time.Since(began)}
 	if err := in.run(s); err != nil {
 		return event, err
 	}
-	event.RepairedAt = time.Since(c.StartTime)
+	event.RepairedAt = time.Since(began)
 	if err := in.repair(); err != nil {
 		return event, err
 	}
-	event.RecoveredAt = time.Since(c.StartTime)
+	event.RecoveredAt = time.Since(began)
 	for _, v := range in.hit {
 		event.AffectedServers = append(event.AffectedServers, v+1)
 	}

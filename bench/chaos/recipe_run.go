@@ -1,0 +1,179 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"text/tabwriter"
+	"time"
+
+	"troupe/bench/checks"
+	"troupe/bench/report"
+	"troupe/bench/servers"
+	"troupe/bench/servers/mesh"
+	"troupe/wire/recipe"
+)
+
+// The workloads of a run.
+const (
+	RequestsWorkload = "requests" // sessions that record their requests; see Run
+	RecipesWorkload  = "recipes"  // the commands lock, register and mirror; see RunRecipes
+)
+
+const (
+	checkExclusive = "one-holder"
+	checkTokens    = "tokens"
+	checkLive      = "granted"
+	checkNoOrphans = "no-orphans"
+	checkFiles     = "files"
+)
+
+// recipeChecks lists the guarantees that the workload "recipes" is checked for.
+var recipeChecks = []checks.Check{
+	{Name: checkExclusive, Guarantee: "no process of an unpaused holder's command exists when the next holder's command starts"},
+	{Name: checkTokens, Guarantee: "each grant has a higher fencing token than the grant before it"},
+	{Name: checkLive, Guarantee: "the lock passes on when its holder fails, and is granted again after every fault"},
+	{Name: checkNoOrphans, Guarantee: "the lock's directory disappears when all contenders have exited; needs the fault empty-lock"},
+	{Name: checkFiles, Guarantee: "mirrored files never go back, and after every fault have the latest value and all instances"},
+}
+
+// RecipeReport holds the results of a run of the workload "recipes".
+type RecipeReport struct {
+	Target     string             `json:"target"`
+	Seed       uint64             `json:"seed"`
+	Grants     int                `json:"grants"`
+	LostLocks  int                `json:"lostLocks"` // holders that were stopped because they could not renew their lock
+	Events     []FaultEvent       `json:"events"`
+	Violations []checks.Violation `json:"violations"`
+}
+
+// RunRecipes is like Run for the workload "recipes".
+func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
+	err = o.withEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
+		c, err := recipe.Connect(ctx, strings.Join(e.Addrs(0), ","))
+		if err != nil {
+			return err
+		}
+		defer func() {
+			closing, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			_ = c.Close(closing) // the servers are killed next
+		}()
+		op := &operator{client: c}
+		if err := op.changeConfig(ctx); err != nil {
+			return err
+		}
+		w, err := startRecipeWorkload(ctx, &o, e, op)
+		if err != nil {
+			return err
+		}
+		o.recipes = w
+		events, err := o.recipeSteps(ctx, e)
+		if err := errors.Join(err, w.close(), context.Cause(ctx)); err != nil {
+			return err
+		}
+		r = &RecipeReport{Target: o.Target, Seed: o.Seed, Grants: w.grants, LostLocks: w.lostLocks, Events: events, Violations: w.violations}
+		return nil
+	})
+	return r, err
+}
+
+// recipeSteps injects the planned faults. It stops at the first step with a violation.
+func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []FaultEvent, err error) {
+	w := o.recipes
+	damaged := make(map[int]bool)
+	if !w.recovers(ctx, "the start") {
+		return nil, nil
+	}
+	for i, s := range plan(o.Seed, o.Faults, o.Duration) {
+		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
+			return events, err
+		}
+		if s.Fault.info().has(hitsClients) {
+			s.Duration = 0 // these faults last until they have had their effect
+		}
+		fault := name(s.Fault, s.ConcurrentFault)
+		var kept *holder // in every other step, one holder tries to keep the lock throughout
+		if i%2 == 0 {
+			pinning, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
+			kept, err = w.pin(pinning)
+			cancel()
+			if err != nil {
+				w.violate(checkLive, "nobody holds the lock before %s", fault)
+				return events, nil
+			}
+		}
+		churning, stopChurn := context.WithCancel(ctx)
+		var churn sync.WaitGroup
+		churn.Go(func() { w.churnConfig(churning) })
+		event, err := o.step(ctx, e, w.began, damaged, s)
+		stopChurn()
+		churn.Wait()
+		outcome := ""
+		if kept != nil && !s.Fault.info().has(hitsClients) {
+			outcome = "; the holder was stopped"
+			if kept.isAlive() {
+				outcome = "; the holder kept its lock"
+			}
+		}
+		w.unpin()
+		events = append(events, event)
+		if err != nil {
+			w.violate(checkLive, "%s: %v", fault, err)
+			return events, nil
+		}
+		healthy := w.recovers(ctx, fault)
+		err = report.Progressf(o.Progress, "%7.1f s  %-21s for %.1f s: %d grants so far%s",
+			event.InjectedAt.Seconds(), fault, (event.RepairedAt - event.InjectedAt).Seconds(), w.grantCount(), outcome)
+		if err != nil || !healthy {
+			return events, err
+		}
+	}
+	return events, nil
+}
+
+// recovers waits until the lock is granted again and all files are current. It reports whether no check is violated.
+func (w *recipeWorkload) recovers(ctx context.Context, after string) (healthy bool) {
+	ctx, cancel := context.WithTimeout(ctx, w.options.RecoveryTimeout)
+	defer cancel()
+	// One grant for each machine, so that a contender that blocks the queue reaches its front.
+	if err := w.awaitGrant(ctx, w.grantCount()+len(w.machines)); err != nil {
+		w.violate(checkLive, "the lock has stopped being granted after %s", after)
+	} else if err := retryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
+		w.violate(checkFiles, "after %s, %v", after, err)
+	}
+	w.locked(func() { healthy = len(w.violations) == 0 })
+	return healthy
+}
+
+// Write writes the report's summary as text.
+func (r *RecipeReport) Write(w io.Writer) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "\n%s, seed %d: %d faults, %d grants, %d holders stopped after losing the lock\n\n", r.Target, r.Seed, len(r.Events), r.Grants, r.LostLocks)
+	for _, c := range recipeChecks {
+		verdict := "holds"
+		switch {
+		case slices.ContainsFunc(r.Violations, func(v checks.Violation) bool { return v.CheckName == c.Name }):
+			verdict = "VIOLATED"
+		case c.Name == checkNoOrphans && !slices.ContainsFunc(r.Events, func(e FaultEvent) bool { return e.Fault == EmptyLock }):
+			verdict = "not checked: the fault empty-lock has not run"
+		}
+		fmt.Fprintf(t, "%s\t%s\n", c.Name, verdict)
+	}
+	for _, v := range r.Violations {
+		fmt.Fprintf(t, "%s: %s\n", v.CheckName, v.Description)
+	}
+	return t.Flush()
+}
+
+// Save writes the report into a directory.
+func (r *RecipeReport) Save(dir string) error {
+	return errors.Join(
+		save(filepath.Join(dir, "report.json"), func(w io.Writer) error { return report.WriteJSON(w, r) }),
+		save(filepath.Join(dir, "report.txt"), r.Write))
+}
