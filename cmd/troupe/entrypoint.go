@@ -49,37 +49,44 @@ func (s *script) entrypoint(args []string) int {
 
 // prepare sets up the container's server from the environment.
 func (s *script) prepare(command []string) error {
+	serves := slices.Contains(command, "start-foreground") || slices.Contains(command, "server")
+	set, err := s.setUpContainer(serves)
+	if err == nil && serves && set.RootACLPending() {
+		return s.startACLHelper(set)
+	}
+	return err
+}
+
+// setUpContainer writes the configuration. If a server of the Helm chart is about to start, it also carries out a
+// committed restore.
+func (s *script) setUpContainer(serves bool) (*container.Setup, error) {
 	here, err := container.CurrentEnvironment(filepath.Base(s.name) != entrypointName)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	serves := slices.Contains(command, "start-foreground") || slices.Contains(command, "server")
 	var pod *chartPod
 	if serves {
 		if pod, err = s.openChartPod(&here); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	set, err := container.Read(here)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, note := range set.Warnings {
 		fmt.Fprintln(s.errs, "troupe:", note)
 	}
 	set.RegenerateConfig = pod != nil
 	if err := set.WriteFilesAndDropRoot(); err != nil {
-		return err
+		return nil, err
 	}
 	if pod != nil {
 		if err := pod.restoreStaged(set); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if serves && set.RootACLPending() {
-		return s.startACLHelper(set)
-	}
-	return nil
+	return set, nil
 }
 
 // aclHelperName is the process name of the helper that restricts the ACLs of a new server's tree as soon as the server

@@ -4,18 +4,20 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
-	"troupe/actors/admin/httpapi/local"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/kube"
+	"troupe/cmd/troupe/remote"
 	"troupe/persistence/durable"
 	"troupe/wire"
 )
@@ -25,9 +27,15 @@ const (
 	statefulSetVariable     = "TROUPE_STATEFULSET"      // the name of the pod's StatefulSet
 	generatedSecretVariable = "TROUPE_GENERATED_SECRET" // the Secret in which the pods generate the quorum secret
 	sizeVariable            = "TROUPE_ENSEMBLE_SIZE"    // the number of replicas at the last Helm operation
+	gracePeriodVariable     = "TROUPE_GRACE_PERIOD"     // the pod's terminationGracePeriodSeconds, as a duration
 )
 
-const sizeCheckInterval = 10 * time.Second
+const (
+	sizeCheckInterval  = 10 * time.Second
+	defaultGracePeriod = 5 * time.Minute
+	// apiAccessFile exists in the configuration directory if the pod could read its StatefulSet when it started.
+	apiAccessFile = "kubernetes-api-access"
+)
 
 // chartPod holds what the entrypoint knows about its pod while it starts a server of the Helm chart.
 type chartPod struct {
@@ -44,6 +52,8 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	if p.name == "" {
 		return nil, nil
 	}
+	// The StatefulSet decides who is a member, so a server that was removed while it had no pod comes back with its pod.
+	env.Variables = append([]string{"ZOO_CFG_ensemble_rejoin=true"}, env.Variables...)
 	ctx, size := context.Background(), os.Getenv(sizeVariable)
 	var api *kube.Client
 	if api, p.apiErr = kube.InCluster(kube.ServiceAccountDir); p.apiErr == nil {
@@ -62,6 +72,9 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 		env.Variables = append(env.Variables, sizeVariable+"="+size)
 		if err := os.Setenv(sizeVariable, size); err != nil { // the server process later compares this variable with the StatefulSet's size
 			return nil, err
+		}
+		if err := os.WriteFile(filepath.Join(s.confDir(), apiAccessFile), nil, 0o644); err != nil {
+			fmt.Fprintln(s.errs, "troupe: warning:", err)
 		}
 	}
 	const fileVariable = "ZOO_CFG_quorumSecretFile"
@@ -83,19 +96,19 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	return p, durable.WriteFile(path, value, 0o600)
 }
 
-// followStatefulSetSize restarts the pod's container if the StatefulSet is scaled while the server still waits to
-// bootstrap or join. Otherwise the server would wait for pods that no longer exist. It returns once the server is a
-// member. It runs in the server's process, because the entrypoint's goroutines do not survive exec.
+// followStatefulSetSize keeps the server in step with the size of its StatefulSet. It runs in the server's process,
+// because the entrypoint's goroutines do not survive exec.
 func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer) {
-	name, size := os.Getenv(statefulSetVariable), os.Getenv(sizeVariable)
-	if name == "" {
+	f := sizeFollower{name: os.Getenv(statefulSetVariable), startSize: os.Getenv(sizeVariable), configPath: configPath, log: log}
+	if f.name == "" {
 		return
 	}
-	api, err := kube.InCluster(kube.ServiceAccountDir)
+	var err error
+	f.api, err = kube.InCluster(kube.ServiceAccountDir)
 	if err != nil {
 		return // the container's entrypoint has already logged a warning about this error
 	}
-	for changed := false; ; {
+	for {
 		select {
 		case <-ctx.Done():
 			return
@@ -106,18 +119,56 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 			continue // the server is still loading its data
 		}
 		if _, member := report.Member(report.ReportedBy); member {
-			return
-		}
-		set, err := api.StatefulSet(ctx, name)
-		again := changed // restart only if the new size is seen twice, since a Helm rollback changes the size briefly
-		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != size; changed && again {
-			fmt.Fprintf(log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", size, set.Spec.Replicas)
-			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
-				printError(log, err)
-			}
-			return
+			f.wasMember = true
+			f.removeDeadMembers(ctx, report)
+		} else if !f.wasMember {
+			f.restartIfScaled(ctx)
 		}
 	}
+}
+
+// sizeFollower acts only on what two consecutive checks have seen, since a Helm rollback changes the size briefly.
+type sizeFollower struct {
+	api                         *kube.Client
+	name, startSize, configPath string
+	log                         io.Writer
+
+	wasMember bool
+	wasScaled bool            // at the last check
+	wereDead  []health.Member // at the last check
+	lastError string
+}
+
+// restartIfScaled restarts the container of a server that still waits to bootstrap or join, and would otherwise wait
+// for pods that no longer exist.
+func (f *sizeFollower) restartIfScaled(ctx context.Context) {
+	set, err := f.api.StatefulSet(ctx, f.name)
+	scaled := err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != f.startSize
+	if scaled && f.wasScaled {
+		fmt.Fprintf(f.log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", f.startSize, set.Spec.Replicas)
+		if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
+			printError(f.log, err)
+		}
+	}
+	f.wasScaled = scaled
+}
+
+// removeDeadMembers forces the members to leave that a scale-down has left behind.
+func (f *sizeFollower) removeDeadMembers(ctx context.Context, report *health.Report) {
+	dead, err := f.api.DeadMembers(ctx, f.name, report)
+	for _, m := range dead {
+		if slices.ContainsFunc(f.wereDead, func(earlier health.Member) bool { return earlier.ID == m.ID }) {
+			var output strings.Builder
+			if run([]string{"ensemble", "force-leave", fmt.Sprint(m.ID), f.configPath, "--wait=10s"}, io.Discard, &output) != 0 {
+				err = errors.New(strings.TrimSpace(strings.TrimPrefix(output.String(), "troupe:")))
+			}
+		}
+	}
+	f.wereDead = dead
+	if err != nil && err.Error() != f.lastError {
+		fmt.Fprintf(f.log, "troupe: warning: cannot remove members that have no pod: %v\n", err)
+	}
+	f.lastError = fmt.Sprint(err)
 }
 
 // localHealth returns the ensemble's health as the container's server sees it.
@@ -129,25 +180,13 @@ func localHealth(ctx context.Context, configPath string) (*health.Report, error)
 	if err != nil {
 		return nil, err
 	}
-	transport, err := local.NewTransport(ctx, cfg.DataDir, timeout)
+	admin, err := new(remote.Identity).LocalAdminClient(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/health", nil)
-	if err != nil {
-		return nil, err
-	}
-	request.Close = true
-	response, err := transport.RoundTrip(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	report := &health.Report{}
-	if err := json.NewDecoder(response.Body).Decode(report); err != nil || report.Status == "" {
-		return nil, fmt.Errorf("/health: %s", response.Status)
-	}
-	return report, nil
+	defer admin.Close()
+	report, err := admin.Health(ctx)
+	return &report, err
 }
 
 // preStop is the pod's preStop hook. It always succeeds, since Kubernetes stops the server either way.
@@ -159,12 +198,12 @@ func (s *script) preStop([]string) int {
 		log = io.MultiWriter(log, podLog)
 	}
 	hostname, err := os.Hostname()
-	var api *kube.Client
 	if err == nil {
-		api, err = kube.InCluster(kube.ServiceAccountDir)
-	}
-	if err == nil {
-		err = api.PreStop(context.Background(), podServer(hostname, zooCfg(s.confDir(), ""), log))
+		api, apiErr := kube.InCluster(kube.ServiceAccountDir)
+		if apiErr != nil {
+			fmt.Fprintln(log, "troupe: preStop: warning:", apiErr)
+		}
+		err = kube.PreStop(context.Background(), api, podServer(hostname, s.confDir(), log))
 	}
 	if err != nil {
 		printError(log, fmt.Errorf("preStop: the hook failed, but the server is stopping anyway: %w", err))
@@ -173,11 +212,19 @@ func (s *script) preStop([]string) int {
 }
 
 // podServer returns the callbacks with which the preStop hook queries and controls this container's server.
-func podServer(hostname, configPath string, log io.Writer) kube.PreStopServer {
+func podServer(hostname, confDir string, log io.Writer) kube.PreStopServer {
+	configPath := zooCfg(confDir, "")
+	gracePeriod, err := time.ParseDuration(os.Getenv(gracePeriodVariable))
+	if err != nil { // an earlier chart does not set the variable
+		gracePeriod = defaultGracePeriod
+	}
+	_, err = os.Stat(filepath.Join(confDir, apiAccessFile))
 	return kube.PreStopServer{
-		Hostname: hostname,
-		Log:      log,
-		Health:   func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) },
+		GracePeriod:  gracePeriod,
+		HadAPIAccess: err == nil,
+		Hostname:     hostname,
+		Log:          log,
+		Health:       func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) },
 		LeaveEnsemble: func(ctx context.Context) error {
 			deadline, _ := ctx.Deadline()
 			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), configPath}, log, log) != 0 {

@@ -11,25 +11,32 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 
+	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/kube"
 )
 
 const backupVolume = "/backups"
 
-const restoreScriptUsage = `Restore the ensemble of a Helm release. 'troupe help kubernetes' has the procedure.
+const restoreScriptUsage = `The steps of 'troupe restore-release' that run in a pod.
 
   restore.sh export >FILE                                      write this pod's backup as a tar archive
   restore.sh stage [--zxid ZXID | --time TIME] <FILE           validate a restore from an archive, and print its id
   restore.sh stage [--zxid ZXID | --time TIME] --from s3://... the same from S3; also takes the --s3-* flags
   restore.sh status                                            print the id of the staged restore
+  restore.sh apply                                             for the chart's init container: carry out a committed restore
   restore.sh cancel                                            remove the staged restore
 
 Staging changes nothing in the server. A pod restores when it starts while the
 StatefulSet has the annotation troupe/restore=ID.`
 
-var resolvedZxid = regexp.MustCompile(`zxid (0x[0-9a-f]+)`)
+// These match the output of 'troupe restore --dry-run'.
+var (
+	resolvedZxid     = regexp.MustCompile(`zxid (0x[0-9a-f]+)`)
+	resolvedTimeline = regexp.MustCompile(`(?m)^Timeline: (\d+)`)
+)
 
 // stageRestore implements the container image's restore.sh, which exports backups and stages or cancels restores.
 func (s *script) stageRestore(args []string) int {
@@ -46,6 +53,14 @@ func (s *script) stageRestore(args []string) int {
 		} else if err == nil {
 			err = errors.New("no restore is staged on this pod")
 		}
+	case slices.Equal(args, []string{"status", "--json"}):
+		var status kube.RestoreStatus
+		if status, err = staging().Status(); err == nil {
+			err = cli.PrintJSON(s.out, status)
+		}
+	case slices.Equal(args, []string{"apply"}):
+		s.name = entrypointName
+		_, err = s.setUpContainer(true)
 	case len(args) > 0 && args[0] == "stage":
 		if err = s.refuseWhileCommitted(); err == nil {
 			err = s.stage(staging(), args[1:], os.Stdin)
@@ -83,6 +98,7 @@ func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Rea
 	from := flags.String("from", "", "the backup's URL; without it, a tar archive is read from standard input")
 	flags.String("zxid", "", "the last transaction to restore")
 	flags.String("time", "", "restore the state at this time")
+	flags.String("timeline", "", "the backup's timeline")
 	flags.Bool("s3-allow-http", false, "allow an S3 endpoint without TLS")
 	flags.Bool("s3-instance-metadata", false, "take credentials from the instance metadata service")
 	if err := flags.Parse(args); err != nil {
@@ -110,22 +126,30 @@ func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Rea
 	flags.Visit(func(f *flag.Flag) {
 		switch arg := "--" + f.Name + "=" + f.Value.String(); f.Name {
 		case "from":
-		case "zxid", "time":
+		case "zxid", "time", "timeline":
 			moment = append(moment, arg)
 		default:
 			source = append(source, arg)
 		}
 	})
-	var result bytes.Buffer
-	if run(slices.Concat([]string{"restore", "--dry-run"}, source, moment), io.MultiWriter(&result, s.errs), s.errs) != 0 {
+	var output bytes.Buffer
+	if run(slices.Concat([]string{"restore", zooCfg(s.confDir(), ""), "--dry-run"}, source, moment), &output, s.errs) != 0 {
 		return errors.New("the dry run of the restore failed: nothing is staged, and the server is unchanged")
 	}
-	zxid := resolvedZxid.FindStringSubmatch(result.String())
+	fmt.Fprint(s.errs, strings.TrimSuffix(output.String(), "Dry run: nothing was changed.\n"))
+	zxid := resolvedZxid.FindStringSubmatch(output.String())
 	if zxid == nil {
 		return errors.New("cannot stage the restore: its dry run did not report the zxid to restore to")
 	}
-	// Pin the zxid in the plan, since a backup in S3 keeps growing and all pods must restore the same state.
-	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
+	// Pin the restore point, since a backup in S3 keeps growing and all pods must restore the same state.
+	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Point: []string{"--zxid=" + zxid[1]}}
+	if timeline := resolvedTimeline.FindStringSubmatch(output.String()); timeline != nil {
+		plan.Point = append(plan.Point, "--timeline="+timeline[1])
+		if timeline[1] != "1" {
+			plan.ID += "-" + timeline[1]
+		}
+	}
+	plan.Args = slices.Concat(source, plan.Point)
 	if err := dir.Save(plan); err != nil {
 		return err
 	}
@@ -152,5 +176,5 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 	if run(slices.Concat([]string{"restore", zooCfg(setup.ConfDir, ""), "--replace"}, plan.Args), p.out, p.errs) != 0 {
 		return fmt.Errorf("restore %s has failed. To cancel it and start the server with its existing data, remove the restore annotation: kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
 	}
-	return dir.Clear()
+	return dir.MarkApplied(plan.ID)
 }

@@ -125,7 +125,7 @@ func newRoot() *cobra.Command {
 	addGroup(root, "Run a server:", newServer(), newStart(), newStop(), newRestart(), newReload(), newStatus(), newCheck(), newEnsemble())
 	addGroup(root, "Coordinate programs:", recipes.Commands()...)
 	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
-	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRepair(), newTakeover(), newMigrate())
+	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRestoreRelease(), newRepair(), newTakeover(), newMigrate())
 	addGroup(root, "Diagnose:", newEvents(), newTop(), newSessions(), newLogLevel(), newDebug())
 	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)), chaos.New())
 	addGroup(root, groupOther, newDigest(), newVersion(), newMan())

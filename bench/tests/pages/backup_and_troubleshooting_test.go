@@ -46,20 +46,25 @@ troupe cli get /jobs
 	wantInOrder(t, out, "systemd accepts troupe-nightly.timer", "data at zxid", "nothing was written since", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")
 }
 
-func TestBackups_DocumentedSubtreeRestoreAndImportWork(t *testing.T) {
+func TestBackups_DocumentedListAndVerifyWork(t *testing.T) {
+	t.Parallel()
+	out := carryOut(t, plain+"troupe backup zoo.cfg --to /var/backups/troupe\n"+commandsOf(t, "backups", "## List and verify"), nil)
+	wantInOrder(t, out, "recorded digest")
+}
+
+func TestSubtrees_DocumentedUndoAndImportWork(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, plain+`
 troupe cli create -p /app/config kept
-troupe backup zoo.cfg --to /var/backups/troupe
 troupe cli deleteall /app
 {
-`+commandsOf(t, "backups", "## List and verify", "## Restore a subtree")+`
+`+commandsOf(t, "subtrees", "## Undo a deletion")+`
 } | tee printed
-tail -1 printed | sed 's,BACKUP,/var/backups/troupe,' | sh | tail -1 | sh
-`+commandsOf(t, "backups", "## Export and import")+`
+tail -1 printed | sh | tail -1 | sh
+`+commandsOf(t, "subtrees", "## Export and import")+`
 troupe cli get /copy/config
 `, nil)
-	wantInOrder(t, out, "recorded digest", "To undo the deletion of /app", "Applied: 2 created", "app.yaml has 2 znodes", "Dry run", "Applied: 2 created", "kept")
+	wantInOrder(t, out, "To undo the deletion of /app", "Applied: 2 created", "app.yaml has 2 znodes", "Dry run", "Applied: 2 created", "kept")
 }
 
 func TestTroubleshooting_DocumentedCommandsReportAHealthyServer(t *testing.T) {

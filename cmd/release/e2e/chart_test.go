@@ -25,12 +25,14 @@ func TestChart_PodTemplateDoesNotDependOnReplicas(t *testing.T) {
 }
 
 func TestChart_HelmValuesAppearInManifests(t *testing.T) {
-	n := tools(t)
+	n, digest := tools(t), strings.Repeat("a", 64)
 	for values, want := range map[string][]string{
 		"replicas: 0": {`TROUPE_ENSEMBLE_SIZE: "3"`},
-		"config: {snapCount: 4000000, commitLogCount: 1.5}": {`ZOO_CFG_snapCount: "4000000"`, `"1.5"`},
-		"upgrade: {autoFinalize: false}":                    {`ZOO_CFG_upgrade_autoFinalize: "false"`},
-		"logins: {users: {a: b, c: d}, client: c}":          {"name: ZOO_CLIENT_USER"},
+		"config: {snapCount: 4000000, commitLogCount: 1.5}":                                                       {`ZOO_CFG_snapCount: "4000000"`, `"1.5"`},
+		`config: {"fairness.limit.*": 1, "fairness.limit.sasl:a b": 2}`:                                           {`"fairness.limit.*=1\nfairness.limit.sasl\\:a\\ b=2"`},
+		"{image: {repository: a.example/b, digest: 'sha256:" + digest + "'}, global: {imageRegistry: c.example}}": {"c.example/b@sha256:" + digest},
+		"upgrade: {autoFinalize: false}":                                                                          {`ZOO_CFG_upgrade_autoFinalize: "false"`},
+		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER"},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {
 			`has_quorum{namespace="` + n.name + `",job="zk"}`, `job="zk-backup"`, "replacement: zk-backup", `\"uid\": \"troupe\"`},
 		"{containerSpec: {env: [{name: TZ, value: UTC}], volumeMounts: [{name: more, mountPath: /more}]}, podSpec: {containers: [{name: beside, image: other}]}}": {
@@ -75,6 +77,11 @@ logins: {users: {bob: pw, alice: 12345}}
 backup: {every: 24h, size: 3Gi, secret: s3, extraArgs: [--whole]}
 metrics: {dashboard: true, labels: {release: prometheus}}
 serviceAccount: {create: false}
+config: {"fairness.limit.10.9.0.0/16": 500}
+networkPolicy: {enabled: true, allowExternal: false, allowExternalEgress: false, ingressNSMatchLabels: {a: b}, extraEgress: [{ports: [{port: 9000}]}]}
+commonLabels: {team: a}
+commonAnnotations: {owner: b}
+quorumSecretAccept: next
 podAnnotations: {a: b}
 podLabels: {c: d}
 podSpec: {hostNetwork: false}

@@ -73,9 +73,7 @@ spec:
 
 // The test follows the instructions in the Compose file's header comment. The services run as pods, without Docker.
 func TestCompose_ServicesGrowShrinkAndRestart(t *testing.T) {
-	if *composePath == "" {
-		t.Skip("-compose names no binary")
-	}
+	require(t, *composePath, "-compose names no binary")
 	n := newNamespace(t)
 	_, err := n.composeConfig(nil)
 	n.refused(err, "TROUPE_QUORUM_SECRET")

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -23,7 +24,10 @@ func TestPods_ComeBackAfterDeletion(t *testing.T) {
 		}
 	}
 	n.verify(3)
-	n.step("delete a pod and its volume")
+	n.step("replace a damaged volume")
+	n.exec("zk-1", "bash", "-c", `for f in /data/troupe/*/CURRENT /data/troupe/membership; do echo damaged >$f; done`)
+	n.kubectl("delete", "pod", "zk-1")
+	n.checkWrites("zk-0", "zk-2")
 	n.kubectl("delete", "pvc", "data-zk-1", "--wait=false")
 	n.kubectl("delete", "pod", "zk-1")
 	n.verify(3)
@@ -47,6 +51,44 @@ func TestRollingUpdate_WaitsForAVoterThatIsDown(t *testing.T) {
 	n.upgrade("podAnnotations.revision=second")
 	n.awaitOutput("preStop: waiting", "logs", "zk-2")
 	n.checkWrites("zk-1", "zk-2")
+	n.kubectl("delete", "pod", "zk-0")
+	n.verify(3)
+}
+
+// throttleAPI makes the API server answer every request of the servers' pods with 429, until the result is called.
+func (n *namespace) throttleAPI() (lift func()) {
+	n.apply(fmt.Sprintf(`
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: PriorityLevelConfiguration
+metadata: {name: %[1]s}
+spec: {type: Limited, limited: {nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: {type: Reject}}}
+---
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata: {name: %[1]s}
+spec:
+  priorityLevelConfiguration: {name: %[1]s}
+  matchingPrecedence: 100
+  rules:
+  - subjects: [{kind: ServiceAccount, serviceAccount: {namespace: %[1]s, name: zk}}]
+    resourceRules: [{verbs: ["*"], apiGroups: ["*"], resources: ["*"], namespaces: ["*"]}]
+`, n.name))
+	lift = func() { n.kubectl("delete", "flowschema,prioritylevelconfiguration", n.name, "--ignore-not-found") }
+	n.Cleanup(lift)
+	n.awaitOutput("Found", "get", "flowschema", n.name, "-o", "jsonpath={.status.conditions[0].reason}")
+	return lift
+}
+
+func TestPreStop_KeepsANeededVoterWhileTheAPIAnswers429(t *testing.T) {
+	n := newNamespace(t)
+	n.start(3)
+	n.breakPod("zk-0")
+	lift := n.throttleAPI()
+	n.kubectl("delete", "pod", "zk-2", "--wait=false")
+	n.awaitOutput("429", "logs", "zk-2")
+	n.awaitOutput("preStop: waiting: only 1 of 3 voters would remain", "logs", "zk-2")
+	n.checkWrites("zk-1", "zk-2")
+	lift()
 	n.kubectl("delete", "pod", "zk-0")
 	n.verify(3)
 }

@@ -28,6 +28,7 @@ var (
 	composePath   = flag.String("compose", "", "the docker-compose binary, which needs no Docker engine here")
 	s3Endpoint    = flag.String("s3", "", "an S3 endpoint with the bucket backups, for the key test with the secret test-secret")
 	keep          = flag.Bool("keep", false, "keep the namespaces")
+	strict        = flag.Bool("strict", false, "fail a test that lacks a prerequisite, instead of skipping it")
 )
 
 // timeout is long, since the machine may be busy. No test asserts on timing.
@@ -38,6 +39,7 @@ const timeout = 6 * time.Minute
 type namespace struct {
 	*testing.T
 	name, home  string
+	service     string // through which the client writes
 	writerFlags []string
 	port        int
 }
@@ -67,10 +69,18 @@ func exclusiveNamespace(t *testing.T) *namespace {
 
 // tools returns a namespace value that can run kubectl and helm, without creating a Kubernetes namespace.
 func tools(t *testing.T) *namespace {
-	if os.Getenv("TROUPE_KUBECONFIG") == "" {
-		t.Skip("TROUPE_KUBECONFIG names no cluster: cmd/release/e2e/run starts one")
+	require(t, os.Getenv("TROUPE_KUBECONFIG"), "TROUPE_KUBECONFIG names no cluster: cmd/release/e2e/run starts one")
+	return &namespace{T: t, name: "troupe-e2e-" + strings.ToLower(rand.Text()[:8]), home: t.TempDir(), service: "zk", port: 2181}
+}
+
+// require skips the test if a setting is empty, or fails it under -strict.
+func require(t *testing.T, setting, missing string) {
+	t.Helper()
+	if setting == "" && *strict {
+		t.Fatal(missing)
+	} else if setting == "" {
+		t.Skip(missing)
 	}
-	return &namespace{T: t, name: "troupe-e2e-" + strings.ToLower(rand.Text()[:8]), home: t.TempDir(), port: 2181}
 }
 
 func (n *namespace) dump() {
@@ -279,14 +289,14 @@ func (n *namespace) awaitRollout(replicas int) {
 func (n *namespace) startWriter() {
 	n.Helper()
 	command, err := json.Marshal(slices.Concat([]string{"bash", "-c", `until [[ -f /tmp/start ]]; do sleep 0.5; done; exec /tmp/writer "$@"`, "writer"},
-		n.writerFlags, []string{"write", fmt.Sprint("zk:", n.port)}))
+		n.writerFlags, []string{"write", fmt.Sprint(n.service, ":", n.port)}))
 	if err != nil {
 		n.Fatal(err)
 	}
 	n.apply(fmt.Sprintf(`
 apiVersion: v1
 kind: Pod
-metadata: {name: writer, labels: {app.kubernetes.io/name: writer}}
+metadata: {name: writer, labels: {app.kubernetes.io/name: writer, zk-client: "true"}}
 spec:
   terminationGracePeriodSeconds: 1
   securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
@@ -356,6 +366,11 @@ func (n *namespace) awaitMembers(replicas, wantVoters int) {
 		}
 		return err
 	})
+}
+
+func (n *namespace) awaitHealthy() {
+	n.Helper()
+	n.awaitOutput(`"status":"healthy"`, "exec", "zk-0", "--", "troupe", "ensemble", "health", "--json")
 }
 
 // awaitPodsGone waits until no server's pod exists.

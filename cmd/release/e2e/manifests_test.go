@@ -35,24 +35,20 @@ func TestTemplate_ApplyingAgainKeepsTheQuorumSecret(t *testing.T) {
 	}
 }
 
-// The previous release's chart has generated a random quorum secret. The upgrade must keep it, because the running
-// servers use it.
+// The upgrade must keep the quorum secret that the pods of the previous release have generated.
 func TestTemplate_UpgradeAndNewBackupVolumeLoseNoWrite(t *testing.T) {
-	if *previousDir == "" {
-		t.Skip("-previous names no release")
-	}
+	require(t, *previousDir, "-previous names no release")
 	n := newNamespace(t)
 	n.apply(n.template(n.releaseFile(*previousDir, "*-chart.tgz"), *previousImage))
 	n.startWriter()
 	n.verify(3)
-	n.apply("{apiVersion: v1, kind: Secret, metadata: {name: own}, data: {quorum: " + n.get("secret/zk", "{.data.quorum}") + "}}")
 	n.step("apply the new chart")
-	n.apply(n.template(n.chart(), *image, "quorumSecret=own"))
+	n.apply(n.template(n.chart(), *image))
 	n.verify(3)
 
 	n.step("add a backup volume")
 	n.kubectl("delete", "statefulset", "zk", "--cascade=orphan")
-	n.apply(n.template(n.chart(), *image, "quorumSecret=own", "backup.every=1m"))
+	n.apply(n.template(n.chart(), *image, "backup.every=1m"))
 	for _, pod := range podNames(3) {
 		n.kubectl("delete", "pod", pod)
 		n.kubectl("wait", "--for=create", "pod/"+pod)
@@ -78,9 +74,7 @@ func TestManifests_RunWithoutHelm(t *testing.T) {
 }
 
 func TestBitnami_HelmChartWorksWithTroupeImage(t *testing.T) {
-	if *bitnamiChart == "" {
-		t.Skip("-bitnami names no chart")
-	}
+	require(t, *bitnamiChart, "-bitnami names no chart")
 	n := newNamespace(t)
 	n.writerFlags = []string{"-user=bob:secret"}
 	n.helm(append([]string{"install", "zk", *bitnamiChart}, sets(imageValues(*image), smallRequests, "image.registry=,global.security.allowInsecureImages=true",

@@ -1,9 +1,12 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +29,36 @@ func (n *namespace) restoreScript(pod, stdin string, args ...string) (string, er
 	return n.try([]byte(stdin), "kubectl", slices.Concat([]string{"exec", "-i", pod, "-c", "backup", "--", "restore.sh"}, args)...)
 }
 
+// restoreRelease runs 'troupe restore-release zk' with the release's binary.
+func (n *namespace) restoreRelease(flags ...string) (string, error) {
+	n.Helper()
+	n.step(fmt.Sprint("troupe restore-release ", flags))
+	archive := n.releaseFile(*releaseDir, "*-"+runtime.GOOS+"-"+runtime.GOARCH+".tar.gz")
+	binary := filepath.Join(n.home, strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), "bin", "troupe")
+	if _, err := os.Stat(binary); err != nil {
+		out, err := exec.Command("tar", "-C", n.home, "-xf", archive).CombinedOutput()
+		n.must(string(out), err)
+	}
+	args := []string{"restore-release", "zk", "--kubeconfig", os.Getenv("TROUPE_KUBECONFIG"), "-n", n.name, "--wait", timeout.String()}
+	out, err := exec.Command(binary, append(args, flags...)...).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("troupe restore-release: %w\n%s", err, out)
+	}
+	return string(out), err
+}
+
+// checkRestored checks that /precious is back on every server, and that the ensemble takes writes again.
+func (n *namespace) checkRestored() {
+	n.Helper()
+	n.kubectl("delete", "pod", "writer", "--ignore-not-found") // the restore has discarded its later writes
+	n.startWriter()
+	n.verify(3)
+	for _, pod := range podNames(3) {
+		n.contains("/precious on "+pod, n.exec(pod, "zkCli.sh", "get", "/precious"), "value")
+	}
+	n.awaitMembers(3, 3)
+}
+
 // stage stages a restore in each of the three pods, and returns the restore's id.
 func (n *namespace) stage(archive string, args ...string) (id string) {
 	n.Helper()
@@ -39,20 +72,15 @@ func (n *namespace) stage(archive string, args ...string) (id string) {
 	return id
 }
 
-// commit carries out a staged restore, and checks that /precious is back on every server.
+// commit carries out a staged restore step by step, and checks that /precious is back on every server.
 func (n *namespace) commit(id string) {
 	n.Helper()
 	n.stopAll()
-	n.kubectl("delete", "pod", "writer", "--ignore-not-found") // the restore discards its later writes
-	n.startWriter()
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore="+id)
 	n.scale(3)
-	n.verify(3)
+	n.awaitRollout(3)
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore-")
-	for _, pod := range podNames(3) {
-		n.contains("/precious on "+pod, n.exec(pod, "zkCli.sh", "get", "/precious"), "value")
-	}
-	n.awaitMembers(3, 3)
+	n.checkRestored()
 }
 
 // awaitBackup waits until the backup of zk-0 can be restored with the given flags.
@@ -79,13 +107,14 @@ func TestRestore_FromOnePodsBackupRestoresAllPods(t *testing.T) {
 	archive := n.exportWith(zxid)
 
 	n.step("a zxid after the backup's end, or a truncated archive, is refused while the servers run")
-	_, err := n.restoreScript("zk-1", archive, "stage", "--zxid", "0x900000000")
+	_, err := n.restoreRelease("--zxid", "0x900000000", "--replace")
 	n.refused(err, "nothing is staged")
 	_, err = n.restoreScript("zk-1", archive[:100], "stage")
 	n.refused(err, "not a complete tar archive")
 	n.checkWrites(podNames(3)...)
 
-	n.commit(n.stage(archive, "--zxid", zxid))
+	n.contains("the output", n.must(n.restoreRelease("--zxid", zxid, "--replace")), "All 3 servers have applied restore "+zxid)
+	n.checkRestored()
 }
 
 func TestRestore_CanBeCancelledAndUsesThePodsTimeZone(t *testing.T) {
@@ -157,11 +186,8 @@ func TestRestore_WorksForSubtreeAndIntoNewHelmRelease(t *testing.T) {
 	n.kubectl("delete", "pvc", "--all")
 	n.install("persistence.log.size=1Gi")
 	n.awaitRollout(3)
-	var id string
-	for _, pod := range podNames(3) {
-		id = strings.TrimSpace(n.must(n.try([]byte(archive), "kubectl", "exec", "-i", pod, "--", "restore.sh", "stage", "--zxid", zxid)))
-	}
-	n.commit(id)
+	n.must(n.restoreRelease("--from", n.writeFile("backup.tar", archive), "--zxid", zxid, "--replace"))
+	n.checkRestored()
 }
 
 func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
@@ -171,7 +197,7 @@ func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
 	archive := n.must(n.restoreScript("zk-0", "", "export"))
 	_, err := n.restoreScript("zk-0", archive, "stage", "--time", "2001-01-01T00:00:00Z")
 	n.refused(err, "nothing is staged")
-	id := strings.TrimSpace(n.must(n.restoreScript("zk-0", archive, "stage", "--time", "2999-01-01T00:00:00Z")))
+	id := strings.TrimSpace(n.must(n.restoreScript("zk-0", archive, "stage")))
 	n.exec("zk-0", "rm", "-r", "/backups/staged/backup") // make the staged backup unreadable after it was validated
 	n.stopAll()
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore="+id)
@@ -181,32 +207,81 @@ func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
 	n.verify(1)
 }
 
-func TestRestore_FromS3AfterAllVolumesAreLost(t *testing.T) {
-	if *s3Endpoint == "" {
-		t.Skip("-s3 names no endpoint")
-	}
-	n := newNamespace(t)
-	url := "s3://backups/" + n.name
+// createS3Secret creates the Secret zk-s3, and returns the values for backups to S3.
+func (n *namespace) createS3Secret(endpoint string) (values string) {
 	n.kubectl("create", "secret", "generic", "zk-s3", "--from-literal=AWS_ACCESS_KEY_ID=test", "--from-literal=AWS_SECRET_ACCESS_KEY=test-secret",
-		"--from-literal=AWS_REGION=us-east-1", "--from-literal=AWS_ENDPOINT_URL="+*s3Endpoint)
-	n.start(3)
-	n.upgrade("backup.every=5s", "backup.to="+url, "backup.secret=zk-s3", "backup.extraArgs={--s3-allow-http}")
-	n.verify(3)
-	zxid := n.loseZnode()
-	n.eventually(func() error {
-		_, err := n.restoreScript("zk-0", "", "stage", "--from", url, "--s3-allow-http", "--zxid", zxid)
-		return err
-	})
-	n.contains("the backup's metrics", n.exec("zk-0", "curl", "-s", "localhost:9142/metrics"), "troupe_backup_last_success_timestamp_seconds")
+		"--from-literal=AWS_REGION=us-east-1", "--from-literal=AWS_ENDPOINT_URL="+endpoint)
+	return "backup.every=5s,backup.to=s3://backups/" + n.name + ",backup.secret=zk-s3,backup.extraArgs={--s3-allow-http}"
+}
 
-	n.kubectl("delete", "pod", "writer") // stop the writing client: a restore refuses to replace a new ensemble's data once clients have written to it
+func TestRestore_FromALiveS3BackupAndAfterAllVolumesAreLost(t *testing.T) {
+	require(t, *s3Endpoint, "-s3 names no endpoint")
+	n := newNamespace(t)
+	backups := n.createS3Secret(*s3Endpoint)
+	n.start(3, backups)
+	if keys := n.exec("zk-0", "bash", "-c", `echo -n "$AWS_SECRET_ACCESS_KEY"`); keys != "" {
+		t.Error("the server's container has the S3 keys")
+	}
+	awaitBackupOf := func(path string) {
+		n.exec("zk-0", "zkCli.sh", "create", path, "value")
+		n.awaitOutput("create", "exec", "zk-0", "-c", "backup", "--", "bash", "-c", "troupe log "+path+" --s3-allow-http --data s3://backups/"+n.name+" | grep ' ok '")
+	}
+	awaitBackupOf("/precious")
+	for _, pod := range podNames(3) {
+		if log := n.kubectl("logs", pod, "-c", "backup"); strings.Contains(log, "backup_failed") {
+			t.Errorf("%s has logged a failed backup:\n%s", pod, log)
+		}
+	}
+
+	n.step("restore to the end of the backup, which keeps growing")
+	n.contains("the output", n.must(n.restoreRelease()), "Nothing was changed")
+	n.must(n.restoreRelease("--replace"))
+	n.checkRestored()
+
+	n.kubectl("delete", "pod", "writer") // a restore refuses to replace a new ensemble's data once clients have written to it
 	n.uninstall()
 	n.kubectl("delete", "pvc", "--all")
-	n.install("backup.secret=zk-s3")
+	n.install(backups, "backup.every=")
 	n.awaitRollout(3)
-	var id string
-	for _, pod := range podNames(3) {
-		id = strings.TrimSpace(n.exec(pod, "restore.sh", "stage", "--from", url, "--s3-allow-http", "--zxid", zxid))
+	n.must(n.restoreRelease("--from", "s3://backups/"+n.name, "--s3-allow-http", "--replace"))
+	n.checkRestored()
+}
+
+func TestRestore_IsResumedOrAbortedAfterAnInterruption(t *testing.T) {
+	n := newNamespace(t)
+	n.start(1, "backup.every=5s")
+	n.awaitBackup()
+	zxid := n.loseZnode()
+	n.awaitBackup("--zxid", zxid)
+	interrupt := func() { // the state after the command was killed while the servers stopped
+		id := strings.TrimSpace(n.must(n.restoreScript("zk-0", n.exportWith(zxid), "stage", "--zxid", zxid)))
+		n.kubectl("annotate", "statefulset/zk", "troupe/restore-in-progress=1 "+id)
+		n.scale(0)
+		_, err := n.restoreRelease("--replace")
+		n.refused(err, "--resume")
 	}
-	n.commit(id)
+	interrupt()
+	n.must(n.restoreRelease("--abort"))
+	n.verify(1)
+	interrupt()
+	n.must(n.restoreRelease("--resume"))
+	n.contains("/precious", n.exec("zk-0", "zkCli.sh", "get", "/precious"), "value")
+}
+
+func TestBackup_ThatFailsShowsInMetricsAndLeavesThePodReady(t *testing.T) {
+	n := newNamespace(t)
+	n.start(1, n.createS3Secret("not a URL"))
+	n.awaitOutput("backup_failed", "logs", "zk-0", "-c", "backup")
+	n.contains("the backup's metrics", n.exec("zk-0", "curl", "-s", "localhost:9142/metrics"), "troupe_backup_last_success_timestamp_seconds 0")
+
+	n.step("the process exits, and its Secret is missing")
+	n.upgrade("backup.extraArgs={--no-such-flag}", "backup.secret=missing")
+	n.verify(1)
+	n.eventually(func() error {
+		if log := n.kubectl("logs", "zk-0", "-c", "backup"); strings.Count(log, "no-such-flag") < 2 {
+			return fmt.Errorf("the backup was not started twice:\n%s", log)
+		}
+		return nil
+	})
+	n.contains("restarts", n.get("pod/zk-0", "{.status.containerStatuses[*].restartCount}"), "0 0")
 }

@@ -99,22 +99,51 @@ func TestScale_DownBeforeBootstrapStillFormsEnsemble(t *testing.T) {
 	n.verify(1)
 }
 
-func TestReinstall_WithFewerReplicasDemotesTheMissingVoters(t *testing.T) {
+func TestReinstall_WithFewerReplicasRemovesTheMissingMembers(t *testing.T) {
 	n := newNamespace(t)
 	n.start(5)
 	n.uninstall()
-	n.install("replicas=3", `config.ensemble\.replaceAfter=30000`)
+	n.install("replicas=3")
 	n.verify(3)
 	n.step("evict a voter that the five-voter quorum needs")
 	n.eventually(func() error { return n.evict("zk-1") })
 	n.checkWrites("zk-0", "zk-2")
 	n.verify(3)
-	n.eventually(func() error {
-		if hosts, voters, err := n.members(); voters != 3 {
-			return fmt.Errorf("%d voters among %q, want 3 (%v)", voters, hosts, err)
-		}
-		return nil
-	})
+	n.awaitMembers(3, 3)
+	n.awaitHealthy()
+}
+
+func TestScale_DownRemovesMembersWhosePodsRunNoHook(t *testing.T) {
+	n := newNamespace(t)
+	n.start(5)
+	n.step("zk-4 is Pending, and the container of zk-3 is down")
+	n.kubectl("patch", "statefulset/zk", "-p", `{"spec": {"updateStrategy": {"type": "OnDelete"}, "template": {"spec": {"nodeSelector": {"no": "node"}}}}}`)
+	n.kubectl("delete", "pod", "zk-4")
+	n.awaitOutput("Unschedulable", "get", "pod/zk-4", "-o", "jsonpath={.status.conditions[0].reason}")
+	n.kubectl("patch", "statefulset/zk", "-p", `{"spec": {"template": {"spec": {"nodeSelector": null}}}}`)
+	n.breakPod("zk-3")
+	n.scale(3)
+	n.verify(3)
+	n.awaitMembers(3, 3)
+	n.awaitHealthy()
+
+	n.step("the removed servers rejoin with their old volumes")
+	n.scale(5)
+	n.verify(5)
+	n.awaitMembers(5, 5)
+}
+
+func TestScale_InQuickSuccessionConverges(t *testing.T) {
+	n := newNamespace(t)
+	n.start(3)
+	n.scale(5)
+	n.awaitOutput("zk-4", "exec", "zk-0", "--", "zkCli.sh", "get", "/zookeeper/config")
+	n.scale(1)
+	n.awaitOutput("Z", "get", "pod/zk-1", "-o", "jsonpath={.metadata.deletionTimestamp}")
+	n.scale(3)
+	n.verify(3)
+	n.awaitMembers(3, 3)
+	n.awaitHealthy()
 }
 
 func TestReinstall_WithOneReplicaWaitsForTheQuorum(t *testing.T) {

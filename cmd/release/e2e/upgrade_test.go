@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -38,26 +37,20 @@ func TestUpgrade_ExpandsVolumes(t *testing.T) {
 }
 
 func TestUpgrade_FromPreviousReleaseCanBeRolledBack(t *testing.T) {
-	if *previousDir == "" {
-		t.Skip("-previous names no release")
-	}
+	require(t, *previousDir, "-previous names no release")
 	n := newNamespace(t)
 	n.helm(slices.Concat([]string{"install", "zk", n.releaseFile(*previousDir, "*-chart.tgz")},
 		sets(imageValues(*previousImage), smallRequests, "backup.every=24h", "replicas=1"))...)
 	n.startWriter()
 	n.verify(1)
-	n.scale(3) // with a stale DNS cache, the previous release registers the new pods by IP address
+	n.scale(3)
 	n.verify(3)
-	n.awaitOutput("3", "exec", "zk-0", "--", "bash", "-c", `n=0; for l in $(zkCli.sh get /zookeeper/config | grep participant); do ((++n)); done; echo $n`)
-	hosts, _, err := n.members()
-	n.step("members: " + n.must(strings.Join(hosts, " "), err))
-	// The previous release's chart has no Helm hooks. Record a Helm revision with the current number of replicas, so
-	// that the later rollback keeps that number.
-	n.helm("upgrade", "zk", n.releaseFile(*previousDir, "*-chart.tgz"), "--reuse-values")
+	uid := n.get("statefulset/zk", "{.metadata.uid}")
 
 	n.upgrade(imageValues(*image), "upgrade.autoFinalize=false")
 	n.verify(3)
 	n.awaitMembers(3, 3)
+	n.contains("the StatefulSet's uid", n.get("statefulset/zk", "{.metadata.uid}"), uid)
 	n.step("roll back before finalizing")
 	n.helm("rollback", "zk")
 	n.verify(3)

@@ -39,6 +39,14 @@ func (s *Setup) clientAuth(v *variables) {
 	for _, name := range names {
 		jaas += fmt.Sprintf("    %s=%s\n", quote("user_"+name), quote(users[name]))
 	}
+	if len(v.list("ZOO_SERVER_OLD_USERS")) > 0 { // a password rotation is in progress
+		oldPasswords, oldNames := s.users(v, "ZOO_SERVER_OLD_USERS", "ZOO_SERVER_OLD_PASSWORDS")
+		for _, name := range oldNames {
+			if password, exists := users[name]; exists && password != oldPasswords[name] {
+				jaas += fmt.Sprintf("    %s=%s\n", quote("old_user_"+name), quote(oldPasswords[name]))
+			}
+		}
+	}
 	jaas += "    ;\n};\n"
 	user, password := v.value("ZOO_CLIENT_USER"), v.value("ZOO_CLIENT_PASSWORD")
 	if len(names) > 0 && (user == "" || password == "") {

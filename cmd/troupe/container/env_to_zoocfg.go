@@ -64,7 +64,8 @@ func (s *Setup) set(v *variables, list []setting) {
 // prefix starts the names of variables that set arbitrary zoo.cfg keys.
 const prefix = "ZOO_CFG_"
 
-// customKeys adds the user's own keys: ZOO_CFG_name, where _ stands for a dot, and the lines in ZOO_CFG_EXTRA.
+// customKeys adds the user's own keys: ZOO_CFG_name, where _ stands for a dot, the words of ZOO_CFG_EXTRA, and the lines
+// of ZOO_CONFIG_LINES, which can express any key and value.
 func (s *Setup) customKeys(v *variables, environment []string) {
 	for _, pair := range environment {
 		name, _, _ := strings.Cut(pair, "=")
@@ -75,4 +76,7 @@ func (s *Setup) customKeys(v *variables, environment []string) {
 		s.line(strings.ReplaceAll(key, "_", "."), v.singleLine(name, v.get(name)))
 	}
 	s.lines = append(s.lines, strings.Fields(v.get(prefix+"EXTRA"))...)
+	if lines := v.text("ZOO_CONFIG_LINES"); lines != "" {
+		s.lines = append(s.lines, lines)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,6 +34,7 @@ type StatefulSet struct {
 	Spec     struct {
 		Replicas             int
 		Ordinals             struct{ Start int }
+		Selector             struct{ MatchLabels map[string]string }
 		Template             struct{ Spec podSpec }
 		VolumeClaimTemplates []claim
 	}
@@ -47,9 +49,19 @@ func (s *StatefulSet) podNames() []string {
 	return names
 }
 
+// scaledAway reports whether a pod's name belongs to the StatefulSet, and lies outside its current range of ordinals.
+func (s *StatefulSet) scaledAway(pod string) bool {
+	set, _, ok := splitPodName(pod)
+	return ok && set == s.Metadata.Name && !slices.Contains(s.podNames(), pod)
+}
+
 type podSpec struct {
 	TerminationGracePeriodSeconds int
 	Volumes                       []struct{ Name string }
+	Containers                    []struct {
+		Name string
+		Args []string
+	}
 }
 
 type pod struct {
@@ -57,7 +69,14 @@ type pod struct {
 	Spec     podSpec
 	Status   struct {
 		Conditions []struct{ Type, Status string }
+
+		InitContainerStatuses, ContainerStatuses []containerStatus
 	}
+}
+
+type containerStatus struct {
+	Name  string
+	State struct{ Waiting struct{ Reason string } }
 }
 
 func (p *pod) ready() bool {

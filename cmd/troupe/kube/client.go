@@ -79,6 +79,14 @@ func transient(err error) bool {
 	return err != nil && (status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError)
 }
 
+// refused reports whether the API has rejected the pod's credentials or permissions.
+func refused(err error) bool {
+	return statusOf(err) == http.StatusUnauthorized || statusOf(err) == http.StatusForbidden
+}
+
+// methodApply stands for a PATCH that is a server-side apply.
+const methodApply = "APPLY"
+
 // call sends a request for a resource such as "pods/zk-0", and retries transient failures. A PATCH is a JSON merge patch.
 func (c *Client) call(ctx context.Context, method, resource string, in, out any) error {
 	for attempt := 1; ; attempt++ {
@@ -93,6 +101,13 @@ func (c *Client) callOnce(ctx context.Context, method, resource string, in, out 
 	group := "/api/v1"
 	if strings.HasPrefix(resource, "statefulsets") {
 		group = "/apis/apps/v1"
+	}
+	contentType := "application/json"
+	switch method {
+	case http.MethodPatch:
+		contentType = "application/merge-patch+json"
+	case methodApply:
+		method, contentType = http.MethodPatch, "application/apply-patch+yaml"
 	}
 	var body bytes.Buffer
 	if in != nil {
@@ -110,10 +125,7 @@ func (c *Client) callOnce(ctx context.Context, method, resource string, in, out 
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 	request.Header.Set("User-Agent", "troupe") // the API server uses the user agent as the field manager's name
-	request.Header.Set("Content-Type", "application/json")
-	if method == http.MethodPatch {
-		request.Header.Set("Content-Type", "application/merge-patch+json")
-	}
+	request.Header.Set("Content-Type", contentType)
 	response, err := c.http.Do(request)
 	if err != nil {
 		return err

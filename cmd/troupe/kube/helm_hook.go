@@ -27,6 +27,7 @@ type HelmRevision struct {
 	Replicas      int             // spec.replicas in the revision's manifest
 	ReplicasValue int             // the chart value "replicas"
 	Claims        json.RawMessage // the StatefulSet's volumeClaimTemplates
+	FixedClaims   bool            // the hook has no permission to change volumes
 }
 
 // RunHelmHook runs a Helm hook, such as "pre-upgrade".
@@ -57,6 +58,12 @@ func keptReplicas(set *StatefulSet) (replicas int, since time.Time, ok bool) {
 	var seconds int64
 	_, err := fmt.Sscanf(set.Metadata.Annotations[keepAnnotation], "%d@%d", &replicas, &seconds)
 	return replicas, time.Unix(seconds, 0), err == nil
+}
+
+// rollingBack reports whether a Helm rollback is in progress, and the replica count that it must preserve.
+func (s *StatefulSet) rollingBack() (replicas int, ok bool) {
+	replicas, since, ok := keptReplicas(s)
+	return replicas, ok && time.Since(since) < rollbackTimeout
 }
 
 // releaseReplicas removes spec.replicas from field managers such as 'kubectl scale', with which Helm's server-side

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +21,12 @@ const (
 	settleTime = 1200 * time.Millisecond
 	// electionTimeout is how long the absence of a leader counts as an election in progress rather than an outage.
 	electionTimeout = 15 * time.Second
+	// apiOutageTimeout is how long the hook waits for a failing API, which alone knows of a scale-down and of other
+	// terminating pods, before it decides by the ensemble's health.
+	apiOutageTimeout = 20 * time.Second
+	// revocationTimeout is how long the API must refuse a pod that it used to serve before that counts as an
+	// uninstallation. A restarting API server refuses requests for a moment, too.
+	revocationTimeout = 15 * time.Second
 )
 
 // action is what a terminating server does next.
@@ -34,7 +42,7 @@ const (
 // termination is the state of the StatefulSet and the ensemble from which a terminating server decides its next action.
 type termination struct {
 	self string
-	set  *StatefulSet
+	set  *StatefulSet // as last read; nil if it never was
 	// pods has the StatefulSet's pods by name. A pod that does not exist is nil, and one that cannot be read has no entry.
 	pods        map[string]*pod
 	health      *health.Report // nil if the server does not answer
@@ -42,6 +50,8 @@ type termination struct {
 	overdue     bool           // half of the grace period has passed
 	rollback    bool           // the pod is terminating because of a Helm rollback
 	transferred bool           // a leadership transfer was attempted
+	awaitingAPI bool           // the API has been failing for less than apiOutageTimeout
+	uninstalled bool           // the StatefulSet is gone, or the pod's access to it was revoked
 }
 
 // decide returns the next action and its reason.
@@ -53,23 +63,29 @@ type termination struct {
 func (t termination) decide() (action, string) {
 	own := t.pods[t.self]
 	switch {
-	case t.set.Metadata.terminating() || t.set.Spec.Replicas == 0:
+	case t.uninstalled || t.set != nil && (t.set.Metadata.terminating() || t.set.Spec.Replicas == 0):
 		return stop, "the whole StatefulSet is stopping"
 	case t.health == nil:
 		return stop, "the server does not answer"
-	case !slices.Contains(t.set.podNames(), t.self):
+	}
+	self, member := t.health.Member(t.health.ReportedBy)
+	switch {
+	case !member:
+		return stop, "the server is not a member"
+	case t.awaitingAPI:
+		return wait, "the Kubernetes API is unavailable"
+	case t.scaledAway(t.self):
 		return leave, "the StatefulSet was scaled down"
 	case own != nil && !own.Metadata.terminating():
 		return stop, "only the container is restarting"
 	case !t.rollback && t.allTerminating():
 		return stop, "all pods were deleted"
 	}
-	self, member := t.health.Member(t.health.ReportedBy)
 	voters, standbys := t.staying()
 	switch {
-	case !member || !self.Voter:
+	case !self.Voter:
 		return stop, "the server does not vote"
-	case t.set.Spec.Replicas == 1 && t.health.Voters == 1:
+	case t.health.Voters == 1 && (len(t.health.Members) == 1 || t.set != nil && t.set.Spec.Replicas == 1):
 		return stop, "it is the only server"
 	case t.health.Status == health.Unavailable && t.leaderless < electionTimeout:
 		return wait, "there is no leader"
@@ -90,8 +106,11 @@ func (t termination) decide() (action, string) {
 	return wait, fmt.Sprintf("only %d of %d voters would remain", len(voters), t.health.Voters)
 }
 
+// scaledAway reports whether a pod belongs to the StatefulSet, and lies outside its current range of ordinals.
+func (t termination) scaledAway(pod string) bool { return t.set != nil && t.set.scaledAway(pod) }
+
 func (t termination) allTerminating() bool {
-	return !slices.ContainsFunc(t.set.podNames(), func(name string) bool {
+	return t.set != nil && !slices.ContainsFunc(t.set.podNames(), func(name string) bool {
 		p, known := t.pods[name]
 		return !known || p == nil || !p.Metadata.terminating()
 	})
@@ -127,8 +146,7 @@ func (t termination) successor() wire.ServerID {
 // second from the highest ordinal down.
 func (t termination) stays(host string) bool {
 	name, _, _ := strings.Cut(host, ".")
-	set, ordinal, ok := splitPodName(name)
-	if ok && set == t.set.Metadata.Name && !slices.Contains(t.set.podNames(), name) {
+	if t.scaledAway(name) {
 		return false
 	}
 	other, known := t.pods[name]
@@ -143,6 +161,7 @@ func (t termination) stays(host string) bool {
 	case own == nil:
 		return false
 	}
+	_, ordinal, _ := splitPodName(name)
 	_, ownOrdinal, _ := splitPodName(t.self)
 	return cmp.Or(own.Metadata.deletedAt().Compare(other.Metadata.deletedAt()), ordinal-ownOrdinal) < 0
 }
@@ -150,6 +169,8 @@ func (t termination) stays(host string) bool {
 // PreStopServer is the server in the terminating pod.
 type PreStopServer struct {
 	Hostname           string
+	GracePeriod        time.Duration // the pod's terminationGracePeriodSeconds, in case the API cannot tell
+	HadAPIAccess       bool          // the pod could read its StatefulSet when it started
 	Health             func(context.Context) (*health.Report, error)
 	LeaveEnsemble      func(context.Context) error
 	TransferLeadership func(to wire.ServerID) // transfers leadership to the given server; a failure is only logged
@@ -169,8 +190,9 @@ func (s PreStopServer) health(ctx context.Context) *health.Report {
 	return nil
 }
 
-// PreStop implements the pod's preStop hook. It blocks until the server can be stopped safely.
-func (c *Client) PreStop(ctx context.Context, s PreStopServer) error {
+// PreStop implements the pod's preStop hook. It blocks until the server can be stopped safely. No failure of the API
+// ends the wait. The client is nil if the pod has no service account token.
+func PreStop(ctx context.Context, c *Client, s PreStopServer) error {
 	name, _, ok := splitPodName(s.Hostname)
 	if !ok {
 		return fmt.Errorf("the host name %s is not a StatefulSet pod name: want NAME-ORDINAL, as in troupe-0", s.Hostname)
@@ -178,20 +200,23 @@ func (c *Client) PreStop(ctx context.Context, s PreStopServer) error {
 	t := termination{}
 	t.self, _, _ = strings.Cut(s.Hostname, ".")
 	began, logged := time.Now(), ""
-	sawLeader := began
+	sawLeader, api := began, apiStatus{hadAccess: s.HadAPIAccess, lastSuccess: began}
 	for {
 		settled := time.Since(began) >= settleTime
-		if err := c.observe(ctx, name, &t); err != nil {
-			return err
+		if c != nil {
+			err := c.observe(ctx, name, &t)
+			if err != nil && api.err == nil {
+				fmt.Fprintln(s.Log, "troupe: preStop: warning:", err)
+			}
+			api.record(err)
 		}
-		if t.health = s.health(ctx); t.health != nil && t.health.Status != health.Unavailable {
+		t.health = s.health(ctx)
+		if t.health != nil && t.health.Status != health.Unavailable {
 			sawLeader = time.Now()
 		}
-		grace := time.Duration(t.set.Spec.Template.Spec.TerminationGracePeriodSeconds) * time.Second
-		if own := t.pods[t.self]; own != nil && own.Metadata.terminating() {
-			grace = time.Duration(own.Metadata.DeletionGracePeriodSeconds) * time.Second
-		}
+		grace := t.gracePeriod(s.GracePeriod)
 		t.leaderless, t.overdue = time.Since(sawLeader), time.Since(began) > grace/2
+		t.uninstalled, t.awaitingAPI = api.uninstalled(), api.mayRecover() && time.Since(began) < grace/4
 		pause := settleTime - time.Since(began)
 		if settled {
 			next, why := t.decide()
@@ -218,25 +243,73 @@ func (c *Client) PreStop(ctx context.Context, s PreStopServer) error {
 	}
 }
 
+// gracePeriod returns the time after which Kubernetes kills the terminating pod.
+func (t termination) gracePeriod(fallback time.Duration) time.Duration {
+	if own := t.pods[t.self]; own != nil && own.Metadata.terminating() {
+		return time.Duration(own.Metadata.DeletionGracePeriodSeconds) * time.Second
+	}
+	if t.set != nil {
+		return cmp.Or(time.Duration(t.set.Spec.Template.Spec.TerminationGracePeriodSeconds)*time.Second, fallback)
+	}
+	return fallback
+}
+
+// apiStatus tracks the results of the hook's calls to the Kubernetes API.
+type apiStatus struct {
+	err          error // of the last call
+	hadAccess    bool
+	lastSuccess  time.Time
+	refusedSince time.Time // zero unless the last call was refused
+}
+
+func (a *apiStatus) record(err error) {
+	a.err = err
+	switch {
+	case err == nil:
+		a.hadAccess, a.lastSuccess, a.refusedSince = true, time.Now(), time.Time{}
+	case !refused(err):
+		a.refusedSince = time.Time{}
+	case a.refusedSince.IsZero():
+		a.refusedSince = time.Now()
+	}
+}
+
+// uninstalled reports whether the release was removed. Helm deletes the pods' Role together with the StatefulSet.
+func (a *apiStatus) uninstalled() bool {
+	return statusOf(a.err) == http.StatusNotFound || a.hadAccess && refused(a.err) && time.Since(a.refusedSince) > revocationTimeout
+}
+
+// mayRecover reports whether the API is failing, and still worth waiting for.
+func (a *apiStatus) mayRecover() bool {
+	return a.err != nil && (a.hadAccess || !refused(a.err)) && time.Since(a.lastSuccess) < apiOutageTimeout
+}
+
 // observe reads the StatefulSet and its pods. It undoes the scale-down that a Helm rollback causes.
 func (c *Client) observe(ctx context.Context, name string, t *termination) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+	defer cancel()
+	// If this call fails, the health report is newer than what is known of a pod, except that the pod is about to stop.
+	maps.DeleteFunc(t.pods, func(_ string, p *pod) bool { return p == nil || !p.Metadata.terminating() })
 	set, err := c.StatefulSet(ctx, name)
-	if transient(err) && t.set != nil {
-		return nil // ignore the error: a Kubernetes API outage must not end the preStop hook's wait
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
-	if keep, since, ok := keptReplicas(set); ok && time.Since(since) < rollbackTimeout {
+	if keep, rollingBack := set.rollingBack(); rollingBack {
 		t.rollback = true
 		if set.Spec.Replicas != keep && c.scale(ctx, name, keep) == nil { // if scaling fails here, the post-rollback Helm hook restores the replica count
 			set.Spec.Replicas = keep
 		}
 	}
-	t.set, t.pods = set, map[string]*pod{}
+	t.set = set
+	pods := map[string]*pod{}
 	for _, name := range set.podNames() {
-		if p, err := c.pod(ctx, name); err == nil { // for an unreadable pod, rely on the ensemble's health report
-			t.pods[name] = p
+		p, err := c.pod(ctx, name)
+		if transient(err) {
+			return err
+		} else if err == nil { // for a pod that the Role does not list, rely on the ensemble's health report
+			pods[name] = p
 		}
 	}
+	t.pods = pods
 	return nil
 }

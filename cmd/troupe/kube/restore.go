@@ -27,6 +27,14 @@ type RestorePlan struct {
 	ID string `json:"id"`
 	// Args are the flags for 'troupe restore'.
 	Args []string `json:"args"`
+	// Point are the flags with which 'restore.sh stage' selects the same state in another pod.
+	Point []string `json:"point,omitempty"`
+}
+
+// RestoreStatus is the output of 'restore.sh status --json'.
+type RestoreStatus struct {
+	Staged  *RestorePlan `json:"staged"`
+	Applied string       `json:"applied"` // the id of the last staged restore, if it was carried out
 }
 
 // RestoreStagingDir is the directory with a pod's staged restore.
@@ -66,11 +74,41 @@ func (s RestoreStagingDir) Save(p RestorePlan) error {
 	return durable.WriteFile(s.planPath(), text, 0o600)
 }
 
+func (s RestoreStagingDir) appliedPath() string { return filepath.Join(string(s), "applied") }
+
+// Status returns what is staged, or was applied last.
+func (s RestoreStagingDir) Status() (RestoreStatus, error) {
+	plan, err := s.RestorePlan()
+	if plan != nil || err != nil {
+		return RestoreStatus{Staged: plan}, err
+	}
+	id, err := os.ReadFile(s.appliedPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return RestoreStatus{Applied: string(id)}, err
+}
+
+// MarkApplied replaces the staged restore by the record that it was carried out.
+func (s RestoreStagingDir) MarkApplied(id string) error {
+	if err := durable.WriteFile(s.appliedPath(), []byte(id), 0o600); err != nil {
+		return err
+	}
+	return errors.Join(s.removePlan(), os.RemoveAll(s.BackupDir()))
+}
+
 // Clear removes the staged restore. It durably removes the plan first, so that a crash cannot cause the restore to be
 // repeated.
 func (s RestoreStagingDir) Clear() error {
+	if err := s.removePlan(); err != nil {
+		return err
+	}
+	return os.RemoveAll(string(s))
+}
+
+func (s RestoreStagingDir) removePlan() error {
 	if err := os.Remove(s.planPath()); errors.Is(err, fs.ErrNotExist) {
-		return os.RemoveAll(string(s))
+		return nil
 	} else if err != nil {
 		return err
 	}
@@ -78,7 +116,7 @@ func (s RestoreStagingDir) Clear() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(dir.Sync(), dir.Close(), os.RemoveAll(string(s)))
+	return errors.Join(dir.Sync(), dir.Close())
 }
 
 // Unpack extracts an archive of ExportBackup into BackupDir, and returns a hash of its files.
@@ -118,15 +156,21 @@ func extract(path string, content io.Reader) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// ExportBackup writes a backup directory as a tar archive. It holds the directory's lock, so no backup changes it meanwhile.
+// ExportBackup writes a backup directory as a tar archive. It holds the lock of each timeline, so no backup changes it.
 func ExportBackup(dir string, out io.Writer) error {
-	lock, err := os.Open(dir)
+	timelines, err := filepath.Glob(filepath.Join(dir, "timelines", "*"))
 	if err != nil {
-		return fmt.Errorf("this pod has no backup to export: %w", err)
+		return err
 	}
-	defer lock.Close()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_SH); err != nil {
-		return fmt.Errorf("locking %s: %w", dir, err)
+	for _, timeline := range append([]string{dir}, timelines...) {
+		lock, err := os.Open(timeline)
+		if err != nil {
+			return fmt.Errorf("this pod has no backup to export: %w", err)
+		}
+		defer lock.Close()
+		if err := unix.Flock(int(lock.Fd()), unix.LOCK_SH); err != nil {
+			return fmt.Errorf("locking %s: %w", timeline, err)
+		}
 	}
 	w := tar.NewWriter(out)
 	return errors.Join(w.AddFS(os.DirFS(dir)), w.Close())

@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -14,6 +15,9 @@ import (
 
 // optionalClaim is the only volume that can be added to or removed from a running ensemble: the others hold the servers' data.
 const optionalClaim = "backups"
+
+// dryRunSuffix forms the unused name under which a StatefulSet's replacement is validated. The hook's Role lists it.
+const dryRunSuffix = "-dry-run"
 
 // bytes returns the requested size, which is a quantity such as 8Gi or 1500M.
 func (c claim) bytes() float64 {
@@ -74,6 +78,9 @@ func (c *Client) syncClaims(ctx context.Context, r HelmRevision, log io.Writer) 
 	if err != nil {
 		return err
 	}
+	if differ && r.FixedClaims {
+		return errors.New("the volumes cannot be changed while the chart value hooks.changeVolumes is false")
+	}
 	if differ {
 		if err := c.expandClaims(ctx, set, want, log); err != nil {
 			return err
@@ -126,24 +133,31 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		// template, with the usual strategy.
 		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
 	}
-	replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}
-	// Validate the replacement with a dry run. The API server runs validation and admission before it reports the name
-	// conflict.
-	if err := c.call(ctx, http.MethodPost, "statefulsets?dryRun=All", replacement, nil); err != nil && statusOf(err) != http.StatusConflict {
+	// RBAC can limit a creation to one name only if it is a server-side apply.
+	create := func(name, query string) error {
+		set.Metadata["name"] = name
+		replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}
+		return c.call(ctx, methodApply, "statefulsets/"+name+"?fieldManager=troupe"+query, replacement, nil)
+	}
+	// Run validation and admission before anything is deleted.
+	if err := create(r.Name+dryRunSuffix, "&dryRun=All"); err != nil {
 		return err
 	}
 	if err := c.call(ctx, http.MethodDelete, resource+"?propagationPolicy=Orphan", nil, nil); err != nil {
 		return err
 	}
 	err := poll(ctx, func() (bool, error) {
-		err := c.call(ctx, http.MethodPost, "statefulsets", replacement, nil)
+		current, err := c.StatefulSet(ctx, r.Name)
+		switch {
+		case err == nil: // either the old StatefulSet is still being deleted, or an earlier attempt has succeeded
+			return !current.Metadata.terminating(), nil
+		case statusOf(err) == http.StatusNotFound:
+			err = create(r.Name, "")
+		}
 		if transient(err) {
 			return false, nil
-		} else if statusOf(err) != http.StatusConflict {
-			return true, err
 		}
-		current, err := c.StatefulSet(ctx, r.Name) // after a conflict, either the old StatefulSet is still being deleted or an earlier POST has succeeded
-		return err == nil && !current.Metadata.terminating(), nil
+		return true, err
 	})
 	if err != nil {
 		return fmt.Errorf("cannot recreate the StatefulSet after deleting it to change its volumes. The pods are still running; run the Helm command again to recreate the StatefulSet: %w", err)

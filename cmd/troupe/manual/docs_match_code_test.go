@@ -125,7 +125,7 @@ func TestPages_ShowOnlyCommandsThatExist(t *testing.T) {
 // processes.
 var private = []string{"TROUPE_FAULTS", "TROUPE_HOSTILE_DISCARD", "TROUPE_HOSTILE_NEIGHBOUR", "TROUPE_PRIVATE_NETWORK",
 	"TROUPE_PLANTED_BUG",
-	"TROUPE_GENERATED_SECRET", "TROUPE_STATEFULSET", "TROUPE_STOCK_MODE", "TROUPE_STOCK_SPREAD"}
+	"TROUPE_GENERATED_SECRET", "TROUPE_GRACE_PERIOD", "TROUPE_STATEFULSET", "TROUPE_STOCK_MODE", "TROUPE_STOCK_SPREAD"}
 
 func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
 	names := regexp.MustCompile(`TROUPE_[A-Z_]*[A-Z]`)

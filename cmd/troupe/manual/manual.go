@@ -66,6 +66,7 @@ var Pages = []Page{
 	{Operations, "upgrading", "rolling restart, upgrade and rollback", nil},
 	{Operations, "upgrade-notes", "what to do before an upgrade from each release", nil},
 	{Operations, "backups", "backup and restore", nil},
+	{Operations, "subtrees", "undo a deletion; restore, export and import subtrees", nil},
 	{Operations, "monitoring", "health checks, metrics, alerts", nil},
 	{Operations, "console", "the web console", nil},
 	{Operations, "kubernetes", "the Helm chart, plain manifests, Docker Compose", nil},

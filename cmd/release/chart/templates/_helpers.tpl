@@ -3,38 +3,115 @@
 Read such values with 'dig', or give them a default here.
 */}}
 
-{{- define "zk.name" -}}
-{{- $name := default .Release.Name .Values.fullnameOverride -}}
-{{- $name | trunc 50 | trimSuffix "-" -}}
+{{- define "troupe.appName" -}}
+{{- .Values.nameOverride | default .Chart.Name -}}
 {{- end }}
 
-{{- define "zk.selector" -}}
-app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+{{/*
+The name of the objects: the release's, followed by the chart's if it is a dependency, whose parent may use the release's name itself.
+A dependency that already has servers or volumes under the release's name keeps it. The result is cached, since lookups are slow.
+*/}}
+{{- define "troupe.name" -}}
+{{- if not (hasKey .Values "resolvedName") -}}
+  {{- $name := .Release.Name -}}
+  {{- $qualified := printf "%s-%s" (trunc (int (max 1 (sub 49 (len (include "troupe.appName" .))))) $name | trimSuffix "-") (include "troupe.appName" .) -}}
+  {{- if .Values.fullnameOverride -}}
+    {{- $name = .Values.fullnameOverride -}}
+  {{- else if .Values.nameOverride -}}
+    {{- $name = $qualified -}}
+  {{- else if not .Chart.IsRoot -}}
+    {{- $short := $name | trunc 50 | trimSuffix "-" -}}
+    {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $short -}}
+    {{- $live := $set | default (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $short)) | default dict -}}
+    {{- if ne (dig "metadata" "labels" "app.kubernetes.io/name" "" $live) .Chart.Name }}{{ $name = $qualified }}{{ end -}}
+  {{- end -}}
+  {{- $_ := set .Values "resolvedName" ($name | trunc 50 | trimSuffix "-") -}}
+{{- end -}}
+{{- .Values.resolvedName -}}
 {{- end }}
 
-{{- define "zk.labels" -}}
-{{ include "zk.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{/* For a parent chart: include "troupe.connectString" .Subcharts.troupe */}}
+{{- define "troupe.connectString" -}}
+{{ include "troupe.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ ternary 2181 2281 .Values.tls.plain }}
 {{- end }}
 
-{{- define "zk.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{/* The Prometheus job. One release can have several ensembles as dependencies. */}}
+{{- define "troupe.job" -}}
+{{- if .Chart.IsRoot }}{{ .Release.Name }}{{ else }}{{ include "troupe.name" . }}{{ end -}}
 {{- end }}
 
-{{- define "zk.account" -}}
-{{- if .Values.serviceAccount.create }}{{ .Values.serviceAccount.name | default (include "zk.name" .) }}{{ else }}{{ .Values.serviceAccount.name | default "default" }}{{ end }}
+{{- define "troupe.selector" -}}
+app.kubernetes.io/name: {{ include "troupe.appName" . }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "troupe.labels" -}}
+{{- $own := dict "app.kubernetes.io/version" .Chart.AppVersion "app.kubernetes.io/managed-by" .Release.Service -}}
+{{- merge (include "troupe.selector" . | fromYaml) $own (.Values.commonLabels | default dict) | toYaml -}}
+{{- end }}
+
+{{/* The metadata of an object, from a list: the root context, the name, and optionally further annotations and labels. */}}
+{{- define "troupe.metadata" -}}
+{{- $root := first . }}{{ $args := concat . (list dict dict) -}}
+name: {{ index $args 1 }}
+labels: {{- merge (dict) (index $args 3 | default dict) (include "troupe.labels" $root | fromYaml) | toYaml | nindent 2 }}
+{{- with merge (dict) (index $args 2 | default dict) ($root.Values.commonAnnotations | default dict) }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The labels of a pod that is no server, from a list: the root context, and "hook" or "test". Services must not select it. */}}
+{{- define "troupe.jobLabels" -}}
+{{- $root := first . }}{{ $name := printf "%s-%s" (include "troupe.appName" $root) (last .) -}}
+{{- merge (dict "app.kubernetes.io/name" $name "app.kubernetes.io/instance" $root.Release.Name) ($root.Values.commonLabels | default dict) | toYaml -}}
+{{- end }}
+
+{{/* Earlier names, which extraObjects may use. */}}
+{{- define "zk.name" }}{{ include "troupe.name" . }}{{ end }}
+{{- define "zk.selector" }}{{ include "troupe.selector" . }}{{ end }}
+{{- define "zk.labels" }}{{ include "troupe.labels" . }}{{ end }}
+{{- define "zk.image" }}{{ include "troupe.image" . }}{{ end }}
+{{- define "zk.account" }}{{ include "troupe.account" . }}{{ end }}
+
+{{/* A registry replaces the one in image.repository, which is a first component with a dot or a port. */}}
+{{- define "troupe.image" -}}
+{{- $repository := .Values.image.repository -}}
+{{- with dig "global" "imageRegistry" "" .Values.AsMap | default .Values.image.registry -}}
+{{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "") -}}
+{{- end -}}
+{{- $repository }}{{ with .Values.image.digest }}@{{ . }}{{ else }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ end -}}
+{{- end }}
+
+{{/* Non-empty unless a switch is false. The list has the root context and the switch's two keys. */}}
+{{- define "troupe.enabled" -}}
+{{- if ne (toString (dig (index . 1) (index . 2) true (first .).Values.AsMap)) "false" }}true{{ end -}}
+{{- end }}
+
+{{/* Non-empty if the release has Helm hooks. They need a Role, or a service account of the user's. */}}
+{{- define "troupe.hooks" -}}
+{{- $permitted := or (include "troupe.enabled" (list . "rbac" "create")) (dig "hooks" "serviceAccountName" "" .Values.AsMap) -}}
+{{- if and $permitted (include "troupe.enabled" (list . "hooks" "enabled")) }}{{ include "troupe.connected" . }}{{ end -}}
+{{- end }}
+
+{{/* The names of the pods that Roles cover, as a JSON array. It leaves room for 'kubectl scale'. */}}
+{{- define "troupe.podNames" -}}
+{{- $names := list -}}
+{{- range until (int (max 16 .Values.replicas (include "troupe.replicas" .))) }}{{ $names = append $names (printf "%s-%d" (include "troupe.name" $) .) }}{{ end -}}
+{{- toJson $names -}}
+{{- end }}
+
+{{- define "troupe.account" -}}
+{{- if .Values.serviceAccount.create }}{{ .Values.serviceAccount.name | default (include "troupe.name" .) }}{{ else }}{{ .Values.serviceAccount.name | default "default" }}{{ end }}
 {{- end }}
 
 {{/* Non-empty if 'lookup' works. It does not under 'helm template', which is how Argo CD renders charts. */}}
-{{- define "zk.connected" -}}
+{{- define "troupe.connected" -}}
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end -}}
 {{- end }}
 
 {{/* The number of replicas: the live one, unless the value has changed since the last upgrade. */}}
-{{- define "zk.replicas" -}}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "zk.name" .) -}}
+{{- define "troupe.replicas" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "troupe.name" .) -}}
 {{- if and $live (eq (dig "metadata" "annotations" "troupe/replicas" "" $live) (toString (int .Values.replicas))) -}}
 {{- int $live.spec.replicas -}}
 {{- else -}}
@@ -46,19 +123,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 The name of the Secret in which the pods generate the quorum secret, or "". They do so if the chart cannot see the installed value:
 it would render another one every time. A release that has such a Secret keeps it.
 */}}
-{{- define "zk.generatedSecret" -}}
-{{- $name := printf "%s-generated" (include "zk.name" .) -}}
-{{- if and (not .Values.quorumSecret) (or (not (include "zk.connected" .)) (lookup "v1" "Secret" .Release.Namespace $name)) }}{{ $name }}{{ end -}}
+{{- define "troupe.generatedSecret" -}}
+{{- $name := printf "%s-generated" (include "troupe.name" .) -}}
+{{- if and (or (not .Values.quorumSecret) (eq $name (.Values.quorumSecretAccept | default ""))) (or (not (include "troupe.connected" .)) (lookup "v1" "Secret" .Release.Namespace $name)) }}{{ $name }}{{ end -}}
 {{- end }}
 
-{{- define "zk.quorumSecret" -}}
-{{- $live := lookup "v1" "Secret" .Release.Namespace (include "zk.name" .) -}}
+{{- define "troupe.quorumSecret" -}}
+{{- $live := lookup "v1" "Secret" .Release.Namespace (include "troupe.name" .) -}}
 {{- dig "data" "quorum" (randAlphaNum 40 | b64enc) (default dict $live) -}}
 {{- end }}
 
 {{/* The users, separated by commas. Tools in the pods authenticate as the first, so it stays first: a later user lacks permissions. */}}
-{{- define "zk.users" -}}
-{{- $live := lookup "v1" "Secret" .Release.Namespace (include "zk.name" .) -}}
+{{- define "troupe.users" -}}
+{{- $live := lookup "v1" "Secret" .Release.Namespace (include "troupe.name" .) -}}
 {{- $first := dig "data" "users" "" (default dict $live) | b64dec | splitList "," | first -}}
 {{- $users := keys .Values.logins.users | sortAlpha -}}
 {{- if has $first $users }}{{ $users = prepend (without $users $first) $first }}{{ end -}}
@@ -66,17 +143,23 @@ it would render another one every time. A release that has such a Secret keeps i
 {{- end }}
 
 {{/* Non-empty if each pod has a volume for backups. */}}
-{{- define "zk.backupVolume" -}}
+{{- define "troupe.backupVolume" -}}
 {{- if and .Values.backup.every (not .Values.backup.to) }}true{{ end -}}
 {{- end }}
 
-{{- define "zk.claims" -}}
-{{- range $name, $disk := dict "data" .Values.persistence "datalog" .Values.persistence.log "backups" (ternary dict .Values.backup (empty (include "zk.backupVolume" .))) }}
+{{- define "troupe.claims" -}}
+{{- if include "troupe.enabled" (list . "persistence" "enabled") }}{{ include "troupe.disks" . }}{{ else }} []{{ end -}}
+{{- end }}
+
+{{/* The volumes with a server's data and backups, as claim templates. */}}
+{{- define "troupe.disks" -}}
+{{- $global := .Values.global | default dict }}
+{{- range $name, $disk := dict "data" .Values.persistence "datalog" .Values.persistence.log "backups" (ternary dict .Values.backup (empty (include "troupe.backupVolume" .))) }}
 {{- if $disk.size }}
 - metadata: {name: {{ $name }}}
   spec:
     accessModes: [ReadWriteOnce]
-    {{- with $disk.storageClass }}
+    {{- with $disk.storageClass | default $global.defaultStorageClass | default $global.storageClass }}
     storageClassName: {{ . }}
     {{- end }}
     resources: {requests: {storage: {{ $disk.size | quote }}}}
@@ -84,11 +167,11 @@ it would render another one every time. A release that has such a Secret keeps i
 {{- end }}
 {{- end }}
 
-{{- define "zk.loginsSecret" -}}
-{{- .Values.logins.secret | default (include "zk.name" .) -}}
+{{- define "troupe.loginsSecret" -}}
+{{- .Values.logins.secret | default (include "troupe.name" .) -}}
 {{- end }}
 
-{{- define "zk.logins" -}}
+{{- define "troupe.logins" -}}
 {{- if or .Values.logins.users .Values.logins.secret }}true{{ end -}}
 {{- end }}
 
@@ -96,7 +179,7 @@ it would render another one every time. A release that has such a Secret keeps i
 The second of two objects merged into the first. Lists are appended to: a server without the chart's variables would run standalone,
 without authentication. A variable replaces the chart's of the same name, since server-side apply refuses duplicates.
 */}}
-{{- define "zk.merged" -}}
+{{- define "troupe.merged" -}}
 {{- $own := index . 0 | fromYaml }}{{ $more := deepCopy (index . 1 | default dict) }}
 {{- if and $own.env $more.env }}
 {{- $env := list }}{{ $added := dict }}
@@ -112,12 +195,12 @@ without authentication. A variable replaces the chart's of the same name, since 
 {{- end }}
 
 {{/* A value as text. Helm reads numbers as floating point, and would print 1e+06. */}}
-{{- define "zk.text" -}}
+{{- define "troupe.text" -}}
 {{- if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end }}
 {{- end }}
 
 {{/* The settings of all servers, as variables of the image. */}}
-{{- define "zk.settings" -}}
+{{- define "troupe.settings" -}}
 ZOO_DATA_LOG_DIR: {{ ternary "/datalog" "/data" (ne .Values.persistence.log.size "") }}
 ZOO_ENABLE_PROMETHEUS_METRICS: "yes"
 ZOO_ADMIN_SERVER_ADDRESS: 127.0.0.1
@@ -137,7 +220,23 @@ ZOO_CFG_ssl_trustStore_location: /tls/ca.crt
 {{- if not (dig "upgrade" "autoFinalize" true .Values.AsMap) }}
 ZOO_CFG_upgrade_autoFinalize: "false"
 {{- end }}
+{{- if .Values.quorumSecretAccept }}
+ZOO_CFG_quorumSecretAcceptFile: /secrets-accept/quorum
+{{- end }}
+{{- if .Values.logins.acceptSecret }}
+ZOO_SERVER_OLD_USERS_FILE: /logins-accept/users
+ZOO_SERVER_OLD_PASSWORDS_FILE: /logins-accept/passwords
+{{- end }}
+{{- /* A key that a variable's name cannot express becomes a line, with the backslashes that a properties file needs. */}}
+{{- $lines := list }}
 {{- range $key, $value := .Values.config }}
-ZOO_CFG_{{ $key | replace "." "_" }}: {{ include "zk.text" $value | quote }}
+{{- if regexMatch "^[-.a-zA-Z0-9]+$" $key }}
+ZOO_CFG_{{ $key | replace "." "_" }}: {{ include "troupe.text" $value | quote }}
+{{- else }}
+{{- $lines = append $lines (printf "%s=%s" (regexReplaceAll `\\?([:= ])` $key `\$1`) (include "troupe.text" $value)) }}
+{{- end }}
+{{- end }}
+{{- with $lines }}
+ZOO_CONFIG_LINES: {{ join "\n" . | toJson }}
 {{- end }}
 {{- end }}

@@ -1,48 +1,46 @@
 {{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: {{ include "zk.account" . }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
+metadata: {{- include "troupe.metadata" (list $ (include "troupe.account" .) .Values.serviceAccount.annotations) | nindent 2 }}
 ---
 {{- end }}
-# A server reads the expected ensemble size when it starts. Before it stops, it checks for a scale-down and for other terminating pods,
-# and undoes a scale-down by 'helm rollback'.
+{{- if include "troupe.enabled" (list . "rbac" "create") }}
+# A server reads the expected ensemble size, and before it stops checks for a scale-down and for other terminating pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata:
-  name: {{ include "zk.name" . }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
+metadata: {{- include "troupe.metadata" (list $ (include "troupe.name" .)) | nindent 2 }}
 rules:
 - apiGroups: [apps]
   resources: [statefulsets]
-  resourceNames: [{{ include "zk.name" . }}]
+  resourceNames: [{{ include "troupe.name" . }}]
   verbs: [get]
+{{- if include "troupe.hooks" . }}
+# It undoes a scale-down by 'helm rollback'.
 - apiGroups: [apps]
   resources: [statefulsets/scale]
-  resourceNames: [{{ include "zk.name" . }}]
+  resourceNames: [{{ include "troupe.name" . }}]
   verbs: [patch]
+{{- end }}
 - apiGroups: [""]
   resources: [pods]
-  resourceNames: [{{ range $i := until (int (max 16 .Values.replicas)) }}{{ if $i }}, {{ end }}{{ include "zk.name" $ }}-{{ $i }}{{ end }}]
+  resourceNames: {{ include "troupe.podNames" . }}
   verbs: [get]
-{{- with include "zk.generatedSecret" . }}
+{{- with and (not .Values.quorumSecret) (include "troupe.generatedSecret" .) }}
 - apiGroups: [""]
   resources: [secrets]
   resourceNames: [{{ . }}]
   verbs: [get, patch]
 - apiGroups: [""]
   resources: [secrets]
-  resourceNames: [{{ include "zk.name" $ }}]
+  resourceNames: [{{ include "troupe.name" $ }}]
   verbs: [get]
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata:
-  name: {{ include "zk.name" . }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "zk.name" . }}}
+metadata: {{- include "troupe.metadata" (list $ (include "troupe.name" .)) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "troupe.name" . }}}
 subjects:
 - kind: ServiceAccount
-  name: {{ include "zk.account" . }}
+  name: {{ include "troupe.account" . }}
+{{- end }}

@@ -3,10 +3,11 @@ Hooks for what Helm cannot do to a StatefulSet: change replicas that 'kubectl sc
 volume claim templates. An upgrade runs a hook only if it needs one. Under 'helm template' there are none, since 'kubectl apply'
 would create them as ordinary objects.
 */}}
-{{- if include "zk.connected" . }}
-{{- $name := include "zk.name" . }}
-{{- $claims := include "zk.claims" . | fromYamlArray }}
-{{- $replicas := include "zk.replicas" . | int }}
+{{- if include "troupe.hooks" . }}
+{{- $name := include "troupe.name" . }}
+{{- $claims := include "troupe.claims" . | fromYamlArray }}
+{{- $replicas := include "troupe.replicas" . | int }}
+{{- $changeVolumes := include "troupe.enabled" (list . "hooks" "changeVolumes") }}
 {{- $events := list "pre-rollback" "post-rollback" }}
 
 {{- $want := list }}{{ range $claims }}{{ $want = append $want (list .metadata.name .spec.resources.requests.storage .spec.storageClassName) }}{{ end }}
@@ -15,66 +16,72 @@ would create them as ordinary objects.
   {{- if or (ne (toJson $have) (toJson $want)) (ne (int .spec.replicas) $replicas) }}{{ $events = append $events "pre-upgrade" }}{{ end }}
 {{- end }}
 {{- /* Pods without the backup volume remain after an interrupted upgrade, or after the StatefulSet was deleted with --cascade=orphan. */}}
-{{- if include "zk.backupVolume" . }}
+{{- if and $changeVolumes $claims (include "troupe.backupVolume" .) }}
   {{- range $i := until $replicas }}{{ with lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $i) }}
     {{- $volumes := list }}{{ range .spec.volumes }}{{ $volumes = append $volumes .name }}{{ end }}
     {{- if not (has "backups" $volumes) }}{{ $events = append $events (ternary "post-upgrade" "pre-upgrade" (empty .metadata.ownerReferences)) | uniq }}{{ end }}
   {{- end }}{{ end }}
 {{- end }}
 
+{{- $account := dig "hooks" "serviceAccountName" "" .Values.AsMap | default (print $name "-hook") }}
 {{- $access := dict "helm.sh/hook" (join "," $events) "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed" }}
+{{- $metadata := include "troupe.metadata" (list . (print $name "-hook") $access) }}
+{{- if not (dig "hooks" "serviceAccountName" "" .Values.AsMap) }}
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: {{ $name }}-hook
-  annotations: {{ toJson $access }}
+metadata: {{- $metadata | nindent 2 }}
+{{- end }}
+{{- if include "troupe.enabled" (list . "rbac" "create") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata:
-  name: {{ $name }}-hook
-  annotations: {{ toJson $access }}
+metadata: {{- $metadata | nindent 2 }}
 rules:
-- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, patch, delete]}
+{{- $pods := include "troupe.podNames" . }}
+- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, patch]}
 - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [patch]}
-- {apiGroups: [apps], resources: [statefulsets], verbs: [create]}
-- {apiGroups: [""], resources: [pods], verbs: [get, delete]}
-- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, patch]}
+- {apiGroups: [""], resources: [pods], resourceNames: {{ $pods }}, verbs: [get]}
+{{- if and $changeVolumes $claims }}
+{{- $claimNames := list }}
+{{- range $claim := $claims }}{{ range fromJsonArray $pods }}{{ $claimNames = append $claimNames (print $claim.metadata.name "-" .) }}{{ end }}{{ end }}
+- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [delete, create]}
+- {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}-dry-run], verbs: [patch, create]}
+- {apiGroups: [""], resources: [pods], resourceNames: {{ $pods }}, verbs: [delete]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson $claimNames }}, verbs: [get, patch]}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata:
-  name: {{ $name }}-hook
-  annotations: {{ toJson $access }}
+metadata: {{- $metadata | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-hook}
-subjects: [{kind: ServiceAccount, name: {{ $name }}-hook}]
+subjects: [{kind: ServiceAccount, name: {{ $account }}}]
+{{- end }}
 {{- range $events }}
+{{- $annotations := dict "helm.sh/hook" . "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 ---
 apiVersion: batch/v1
 kind: Job
-metadata:
-  name: {{ $name | trunc 48 | trimSuffix "-" }}-{{ . }}
-  labels: {{- include "zk.labels" $ | nindent 4 }}
-  annotations:
-    helm.sh/hook: {{ . }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+metadata: {{- include "troupe.metadata" (list $ (print ($name | trunc 48 | trimSuffix "-") "-" .) $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 3600
   ttlSecondsAfterFinished: 86400 # a failed hook keeps its log for a day
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $.Chart.Name }}-hook, app.kubernetes.io/instance: {{ $.Release.Name }}, sidecar.istio.io/inject: "false"}
+      labels: {{- merge (dict "sidecar.istio.io/inject" "false") (include "troupe.jobLabels" (list $ "hook") | fromYaml) | toYaml | nindent 8 }}
+      {{- with $.Values.commonAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
-      serviceAccountName: {{ $name }}-hook
-      {{- include "zk.jobPod" $ | nindent 6 }}
+      serviceAccountName: {{ $account }}
+      {{- include "troupe.jobPod" $ | nindent 6 }}
       containers:
       - name: hook
-        {{- include "zk.binary" $ | nindent 8 }}
+        {{- include "troupe.binary" $ | nindent 8 }}
         # The image of an earlier release has no hook, and must not block a rollback.
         command: [bash, -c, 'command -v helm-hook.sh >/dev/null || exit 0; exec helm-hook.sh "$@"', hook, {{ . }}]
-        args: [{{ dict "name" $name "replicas" $replicas "replicasValue" (int $.Values.replicas) "claims" $claims | toJson | quote }}]
-        resources: {{ include "zk.jobResources" $ }}
+        args: [{{ dict "name" $name "replicas" $replicas "replicasValue" (int $.Values.replicas) "claims" $claims "fixedClaims" (not $changeVolumes) | toJson | quote }}]
+        resources: {{ include "troupe.jobResources" $ }}
         terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 {{- end }}

@@ -1,40 +1,33 @@
-{{- $name := include "zk.name" . }}
+{{- $name := include "troupe.name" . }}
 {{- if .Values.metrics.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata:
-  name: {{ $name }}
-  labels: {{- include "zk.labels" . | nindent 4 }}{{ with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "troupe.metadata" (list $ $name dict .Values.metrics.labels) | nindent 2 }}
 spec:
-  jobLabel: app.kubernetes.io/instance
   selector:
-    matchLabels: {{- include "zk.selector" . | nindent 6 }}
+    matchLabels: {{- include "troupe.selector" . | nindent 6 }}
   podMetricsEndpoints:
   - port: metrics
+    relabelings: [{action: replace, targetLabel: job, replacement: {{ include "troupe.job" . | quote }}}]
   {{- if .Values.backup.every }}
   - port: backup-metrics
-    relabelings: [{action: replace, targetLabel: job, replacement: {{ .Release.Name }}-backup}]
+    relabelings: [{action: replace, targetLabel: job, replacement: {{ include "troupe.job" . }}-backup}]
   {{- end }}
 ---
 {{- end }}
 {{- if .Values.metrics.rules }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ $name }}
-  labels: {{- include "zk.labels" . | nindent 4 }}{{ with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "troupe.metadata" (list $ $name dict .Values.metrics.labels) | nindent 2 }}
 spec:
-  {{- .Files.Get "monitoring/alerts.yml" | replace `job="zookeeper` (printf `namespace="%s",job="%s` .Release.Namespace .Release.Name) | nindent 2 }}
+  {{- .Files.Get "monitoring/alerts.yml" | replace `job="zookeeper` (printf `namespace="%s",job="%s` .Release.Namespace (include "troupe.job" .)) | nindent 2 }}
 ---
 {{- end }}
 {{- if .Values.metrics.dashboard }}
+{{- $labels := merge (dict) (.Values.metrics.labels | default dict) (dict "grafana_dashboard" "1") }}
 apiVersion: v1
 kind: ConfigMap
-metadata:
-  name: {{ $name }}-dashboard
-  labels: {{- include "zk.labels" . | nindent 4 }}
-    grafana_dashboard: "1"
-    {{- with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "troupe.metadata" (list $ (print $name "-dashboard") dict $labels) | nindent 2 }}
 data:
   troupe.json: {{ .Files.Get "monitoring/dashboard.json" | toJson }}
 {{- end }}

@@ -1,15 +1,10 @@
 # For clients: the servers that are ready.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "zk.name" . }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+metadata: {{- include "troupe.metadata" (list $ (include "troupe.name" .) .Values.service.annotations) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
-  selector: {{- include "zk.selector" . | nindent 4 }}
+  selector: {{- include "troupe.selector" . | nindent 4 }}
   ports:
   {{- if .Values.tls.plain }}
   - {name: client, port: 2181, targetPort: client}
@@ -21,13 +16,11 @@ spec:
 # For the servers: all of them, since they have to find each other before any is ready.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "zk.name" . }}-headless
-  labels: {{- include "zk.labels" . | nindent 4 }}
+metadata: {{- include "troupe.metadata" (list $ (print (include "troupe.name" .) "-headless")) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "zk.selector" . | nindent 4 }}
+  selector: {{- include "troupe.selector" . | nindent 4 }}
   ports:
   - {name: quorum, port: 2888, targetPort: quorum}
   - {name: client, port: 2181, targetPort: client}
@@ -37,11 +30,9 @@ spec:
 # A percentage follows 'kubectl scale'. This one allows no eviction of 1 or 2 pods, which have one voter, one of 3 to 5, and two of 6 to 8.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "zk.name" . }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
+metadata: {{- include "troupe.metadata" (list $ (include "troupe.name" .)) | nindent 2 }}
 spec:
   minAvailable: 66%
   selector:
-    matchLabels: {{- include "zk.selector" . | nindent 6 }}
+    matchLabels: {{- include "troupe.selector" . | nindent 6 }}
 {{- end }}

@@ -1,29 +1,27 @@
-{{- $name := include "zk.name" . }}
+{{- $name := include "troupe.name" . }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels: {{- include "zk.labels" . | nindent 4 }}
-  annotations:
-    troupe/replicas: {{ toString (int .Values.replicas) | quote }}
+metadata: {{- include "troupe.metadata" (list $ $name (dict "troupe/replicas" (toString (int .Values.replicas)))) | nindent 2 }}
 spec:
-  replicas: {{ include "zk.replicas" . }}
+  replicas: {{ include "troupe.replicas" . }}
   serviceName: {{ $name }}-headless
   podManagementPolicy: Parallel # the servers need each other to become ready
   updateStrategy: {type: RollingUpdate}
   selector:
-    matchLabels: {{- include "zk.selector" . | nindent 6 }}
+    matchLabels: {{- include "troupe.selector" . | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "zk.selector" . | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      labels: {{- merge (include "troupe.selector" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         # Servers restart when their settings change, but not for their number.
-        troupe/settings: {{ include "zk.settings" . | sha256sum | trunc 16 }}
+        troupe/settings: {{ include "troupe.settings" . | sha256sum | trunc 16 }}
         {{- if .Values.logins.users }}
         troupe/logins: {{ toJson .Values.logins.users | sha256sum | trunc 16 }}
         {{- end }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-    spec: {{- include "zk.merged" (list (include "zk.pod" .) .Values.podSpec) | nindent 6 }}
-  volumeClaimTemplates: {{- include "zk.claims" . | trim | nindent 2 }}
+        {{- $annotations := merge (dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) }}
+        {{- if and .Values.backup.every (hasKey (.Values.serviceAccount.annotations | default dict) "eks.amazonaws.com/role-arn") }}
+        {{- $annotations = merge $annotations (dict "eks.amazonaws.com/skip-containers" "zookeeper") }}
+        {{- end }}
+        {{- with $annotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec: {{- include "troupe.merged" (list (include "troupe.pod" .) (omit (.Values.podSpec | default dict) "securityContext")) | nindent 6 }}
+  volumeClaimTemplates: {{- include "troupe.claims" . | trim | nindent 4 }}

@@ -1,25 +1,27 @@
 # 'helm test' writes a znode through the Service, and reads it from one server. The pod stays, for 'helm test --logs'.
-{{- $name := include "zk.name" . }}
+{{- $name := include "troupe.name" . }}
 {{- $port := ternary 2181 2281 .Values.tls.plain }}
 apiVersion: v1
 kind: Pod
 metadata:
   name: {{ $name }}-test
-  labels: {app.kubernetes.io/name: {{ .Chart.Name }}-test, app.kubernetes.io/instance: {{ .Release.Name }}}
+  labels: {{- include "troupe.jobLabels" (list . "test") | nindent 4 }}
   annotations:
+    {{- with .Values.commonAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   activeDeadlineSeconds: 300
   automountServiceAccountToken: false
-  {{- include "zk.jobPod" . | nindent 2 }}
+  {{- include "troupe.jobPod" . | nindent 2 }}
   containers:
   - name: test
-    {{- include "zk.program" . | nindent 4 }}
+    {{- include "troupe.program" . | nindent 4 }}
     command: [bash, -ec]
     args:
     - |
       until curl -fs http://{{ $name }}-0.{{ $name }}-headless:7000/readyz; do sleep 1; done
+      unset ZOO_SERVER_OLD_USERS_FILE ZOO_SERVER_OLD_PASSWORDS_FILE
       /docker-entrypoint.sh troupe version # also writes the credentials for zkCli.sh
       {{- if not .Values.tls.plain }}
       # The server's certificate must be signed by its CA. Its names are the user's choice, so they are not checked.
@@ -32,12 +34,12 @@ spec:
       done
       until zkCli.sh -server {{ $name }}-0.{{ $name }}-headless:{{ $port }} get $znode; do sleep 1; done
       zkCli.sh -server {{ $name }}:{{ $port }} delete $znode
-    resources: {{ include "zk.jobResources" . }}
+    resources: {{ include "troupe.jobResources" . }}
     volumeMounts:
     - {name: conf, mountPath: /conf}
     - {name: data, mountPath: /data}
     - {name: logs, mountPath: /logs}
-    {{- if include "zk.logins" . }}
+    {{- if include "troupe.logins" . }}
     - {name: logins, mountPath: /logins}
     {{- end }}
     {{- if not .Values.tls.plain }}
@@ -47,8 +49,8 @@ spec:
   - {name: conf, emptyDir: {}}
   - {name: data, emptyDir: {}}
   - {name: logs, emptyDir: {}}
-  {{- if include "zk.logins" . }}
-  - {{- include "zk.loginsVolume" . | nindent 4 }}
+  {{- if include "troupe.logins" . }}
+  - {{- include "troupe.loginsVolume" . | nindent 4 }}
   {{- end }}
   {{- if not .Values.tls.plain }}
   - name: tls
