@@ -2,29 +2,33 @@ package actors
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
 
+	"troupe/actors/config"
+	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/resolver"
 	"troupe/actors/supervise"
+	"troupe/persistence"
 	"troupe/wire/peermsg"
 )
 
-// Messages from the root actor's scrub and repair goroutines.
+// Messages from the root actor's repair goroutine.
 type (
-	// scrubbed reports that the background check of the data files (scrub) has found corruption, and that the ensemble
-	// keeps its quorum if this server goes offline for a repair.
-	scrubbed struct {
-		task   *diskTask
-		damage error
-	}
+	// repairBegun reports that the server's files are damaged, and that it may repair them.
+	repairBegun struct{}
 	// repaired reports the outcome of a repair.
 	repaired struct{ err error }
+	// repairRefused reports the error with which a damaged server exits.
+	repairRefused struct{ err error }
 )
 
-// diskTask is a goroutine that checks the data files for corruption (scrub) or repairs them. Invariant: at most one
+// diskTask is a goroutine that watches the data files or repairs them. Invariant: at most one
 // runs at a time.
 type diskTask struct {
 	cancel context.CancelFunc
@@ -35,22 +39,23 @@ type diskTask struct {
 // their own corrupt data.
 func (r *root) startRepairer() {
 	o := r.replica
-	r.repairer = &repair.Repairer{Config: o.Config, Network: o.Network, Metrics: o.Metrics, Log: o.Log}
+	r.repairer = &repair.Repairer{Config: o.Config, Metrics: o.Metrics, Log: o.Log}
 	if o.Network != nil {
+		r.repairer.Peers = o.Network
 		o.Network.SetHealthHandler(func() peermsg.Health { return r.repairer.Health(r.server.txlog.Load()) })
 	}
 }
 
-// startTask cancels the running scrub or repair, and calls the given function in a new goroutine once that task has
+// startTask cancels the running task, and calls the given function in a new goroutine once that task has
 // ended.
-func (r *root) startTask(do func(context.Context, *diskTask)) {
+func (r *root) startTask(do func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	previous, t := r.task, &diskTask{cancel, make(chan struct{})}
 	r.task = t
 	go func() {
 		defer close(t.done)
 		previous.stop()
-		do(ctx, t)
+		do(ctx)
 	}()
 }
 
@@ -62,49 +67,41 @@ func (t *diskTask) stop() {
 	}
 }
 
-// startScrub starts the background check for corruption on the files that the replica has just opened.
-func (r *root) startScrub(c actor.Context) {
-	if r.replica.Persistence.Open != nil { // an in-memory or fault-injecting disk is not scrubbed
-		r.replica.Metrics.Disk.Damaged.Store(false)
+// watchFiles looks after the files that the replica has just opened.
+func (r *root) watchFiles(c actor.Context, m *replica.Recovered) {
+	r.store = m.Store
+	if !m.Store.Watched() { // an in-memory or fault-injecting disk
 		return
 	}
-	self, sys, state, log := c.Self(), c.ActorSystem().Root, r.server.state.Load(), r.server.txlog.Load()
-	r.startTask(func(ctx context.Context, t *diskTask) {
+	watched := repair.Replica{Store: m.Store, Tree: m.Tree, Root: c.ActorSystem().Root}
+	r.startTask(func(ctx context.Context) {
 		r.repairer.LoadRepairHistory()
-		if damage := r.repairer.Scrub(ctx, state, log); damage != nil {
-			sys.Send(self, &scrubbed{t, damage})
-		}
+		r.repairer.Watch(ctx, watched)
 	})
-}
-
-// onScrubbed handles corruption that the scrub has found. It shuts the replica down gracefully before the repair, so
-// that a leader transfers its leadership first.
-func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
-	if m.task == r.task && !r.stopping { // ignore a stale result: the replica has reopened its files since
-		r.corruption = m.damage
-		c.Send(r.replicaPID, &replica.Close{})
-	}
 }
 
 // onReplicaEnded starts a repair if err is repairable corruption, and otherwise stops the server with err.
 func (r *root) onReplicaEnded(c actor.Context, err error) {
-	r.corruption = nil
-	if err == nil || r.stopping {
-		r.beginShutdown(c, err)
-		r.finish(c)
+	if !errors.Is(err, persistence.ErrDamaged) || r.stopping {
+		r.exit(c, err)
 		return
 	}
-	if refused := repair.CheckRepairable(r.replica.Config, err, time.Now()); refused != nil {
-		r.beginShutdown(c, refused)
-		r.finish(c)
-		return
-	}
-	r.markRecovered() // local recovery is over: from now on, startup waits only for the peers
 	self, sys := c.Self(), c.ActorSystem().Root
-	r.startTask(func(ctx context.Context, _ *diskTask) {
+	r.startTask(func(ctx context.Context) {
+		if refused := repair.CheckRepairable(r.replica.Config, err, time.Now()); refused != nil {
+			sys.Send(self, &repairRefused{refused})
+			return
+		}
+		sys.Send(self, &repairBegun{})
 		r.repairer.LoadRepairHistory()
 		sys.Send(self, &repaired{r.repairer.Repair(ctx, err)})
 	})
+}
+
+// exit stops a server whose replica has ended.
+func (r *root) exit(c actor.Context, err error) {
+	r.beginShutdown(c, err)
+	r.finish(c)
 }
 
 func (r *root) onRepaired(c actor.Context, m *repaired) {
@@ -129,4 +126,14 @@ func (r *root) markRecovered() {
 		r.recovered = true
 		close(r.server.recovered)
 	}
+}
+
+// NewPeerClient returns a client for the quorum ports of a server's peers, for 'troupe repair'. The caller closes its
+// resolver. It is not part of the stable API.
+func NewPeerClient(cfg *config.Config) (repair.PeerClient, error) {
+	auth, err := security(cfg, zerolog.Nop())
+	if err != nil {
+		return nil, err
+	}
+	return link.NewDiscoveryClient(auth, resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, Log: zerolog.Nop()})), nil
 }

@@ -15,6 +15,7 @@ import (
 	"troupe/actors/ensemble/role"
 	"troupe/actors/supervise"
 	"troupe/cluster/sessions"
+	"troupe/persistence"
 )
 
 // Messages that the root actor accepts, from Server's methods and from the gateway.
@@ -40,9 +41,9 @@ type root struct {
 	reason                 error // why the server is stopping; nil after a requested shutdown
 	doneSignaled           bool
 
-	repairer   *repair.Repairer
-	task       *diskTask // the last scrub or repair
-	corruption error     // the corruption that the scrub has found, while the replica closes for its repair
+	repairer *repair.Repairer
+	task     *diskTask          // the last task that watches or repairs the files
+	store    *persistence.Store // the files that the replica has opened last
 }
 
 // Receive implements actor.Actor.
@@ -52,7 +53,7 @@ func (r *root) Receive(c actor.Context) {
 		r.onStarted(c)
 	case *replica.Recovered:
 		r.markRecovered()
-		r.startScrub(c)
+		r.watchFiles(c, m)
 	case *replica.Serving:
 		r.serving, r.readOnly = m, false
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Leader: m.Leader})
@@ -76,12 +77,11 @@ func (r *root) Receive(c actor.Context) {
 	case *replica.Fatal:
 		r.onReplicaEnded(c, m.Err)
 	case *replica.Closed:
-		if r.corruption != nil && !r.stopping {
-			m.Err = r.corruption
-		}
 		r.onReplicaEnded(c, m.Err)
-	case *scrubbed:
-		r.onScrubbed(c, m)
+	case *repairBegun:
+		r.markRecovered() // local recovery is over: from now on, startup may wait for the peers
+	case *repairRefused:
+		r.exit(c, m.err)
 	case *repaired:
 		r.onRepaired(c, m)
 	case *tree.GetStats, *tree.SaveCheckpoint, *responder.Inspect, *responder.MeasureSizes, *responder.SampleWatches, *responder.FindSession:
@@ -135,6 +135,9 @@ func (r *root) beginShutdown(c actor.Context, err error) {
 		return
 	}
 	r.stopping = true
+	if r.store != nil && r.store.Condition().Lost != nil {
+		r.store.Interrupt() // a write that waits for the files to return would block the shutdown
+	}
 	c.Send(r.replicaPID, &replica.Close{}) // close the replica before the gateway, so that clients stay connected during the leadership transfer
 }
 

@@ -27,6 +27,7 @@
 //	<dataDir>/troupe/dns-cache         the last DNS answers about the other servers (metadata)
 //	<dataDir>/troupe/followed          the state of a migration from Apache ZooKeeper (metadata)
 //	<dataDir>/troupe/repairs           the times of automatic repairs (quarantine.go)
+//	<dataDir>/troupe/repair-request    for a moment: 'troupe repair' asks the running server for a Rewrite
 //	<dataLogDir>/troupe/high-watermark how far the log has been synced (wal)
 //	<dataDir>/troupe/state.2/          generation 2: a snapshot that was received from the leader
 //	<dataDir>/troupe/aside             data that are to be moved aside, and to where (keep_replaced.go)
@@ -60,6 +61,12 @@
 //
 // # Damage
 //
-// Scrub verifies the files of a running server. Quarantine empties a damaged member, which then copies the data
-// from its leader. A SalvagePlan rebuilds the data from what can still be read. Both keep the damaged files.
+// A running server uses its files through a Store, which scrubs them, notices if they vanish, and lets a Rewrite replace
+// them from memory. For files that cannot be opened, a SalvagePlan either rebuilds the data from what can still be read,
+// or empties the server, which then copies the data from its leader. All three keep the damaged files (quarantine.go).
+//
+// Opening detects every fault in a file that it reads, with these exceptions. The scrub finds faults in the log's tables
+// and in full segments before the last checkpoint. Losing the last records of the snapshot's manifest only selects an
+// earlier checkpoint, and losing the last record of a segment's manifest loses nothing. A damaged high watermark and a
+// missing file "voters" are rewritten. bench/tests/damage applies each kind of fault to each kind of file.
 package persistence

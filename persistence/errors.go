@@ -2,6 +2,7 @@ package persistence
 
 import (
 	"errors"
+	"fmt"
 
 	"troupe/persistence/internal/diskerr"
 )
@@ -41,4 +42,14 @@ func DamageDescription(err error) string {
 		return d.Description()
 	}
 	return ""
+}
+
+// ErrMismatch says that the snapshot and the log belong to different servers. It also matches ErrDamaged.
+var ErrMismatch = errors.New("the snapshot and the log do not belong together")
+
+// NewMismatchError returns an ErrMismatch for the two directories.
+func NewMismatchError(snapshotDir, logDir, evidence string) error {
+	return diskerr.New(fmt.Sprintf("the snapshot in %s and the log in %s do not belong together, since %s (is another server's volume mounted?): "+
+		"mount this server's volumes, or correct dataDir and dataLogDir; if this server's snapshot is lost permanently, run 'troupe repair' with its zoo.cfg",
+		snapshotDir, logDir, evidence), ErrMismatch, ErrDamaged)
 }

@@ -51,20 +51,28 @@ func InspectDataDirs(dataDir, dataLogDir string, o Options) (s DirContents, err 
 	if s.HasData, err = h.hasData(); err != nil || !s.HasData {
 		return s, err
 	}
-	b, err := h.files.ReadFile(filepath.Join(h.data, importedFile))
+	s.ImportedZxid, err = h.importedZxid()
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
+	return s, err
+}
+
+// importedZxid reads importedFile. It returns fs.ErrNotExist if nothing was imported.
+func (h dataDirs) importedZxid() (wire.Zxid, error) {
+	b, err := h.files.ReadFile(filepath.Join(h.data, importedFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, err
+	}
 	if err != nil {
-		return s, diskerr.WrapRead(h.data, err)
+		return 0, diskerr.WrapRead(h.data, err)
 	}
 	digits, _ := strings.CutPrefix(strings.TrimSpace(string(b)), importedHeader+"0x")
 	z, err := strconv.ParseUint(digits, 16, 64)
 	if err != nil {
-		return s, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s holds %.60q", importedFile, b))
+		return 0, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s holds %.60q", importedFile, b))
 	}
-	s.ImportedZxid = wire.Zxid(z)
-	return s, nil
+	return wire.Zxid(z), nil
 }
 
 // hasData reports whether this server has data. Files of an interrupted Import do not count.

@@ -51,16 +51,21 @@ func NewReplacedDataSuffix(now time.Time, dataDirs ...string) string {
 // snapshot replaces them. It returns their future directory in dataDir. It fails if MaxReplacedDataDirs such directories
 // exist: they may hold the last copy of some writes, so only an operator may remove them.
 func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
-	data, log := filepath.Dir(in.home.data), filepath.Dir(in.home.log)
-	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
-	if err != nil {
+	if err := in.home.checkReplacedDataLimit(); err != nil {
 		return "", err
 	}
-	if len(kept) >= MaxReplacedDataDirs {
-		return "", fmt.Errorf("%s has reached the limit of %d saved copies of replaced data (directories %s%s*): remove the copies that you no longer need", data, len(kept), metadata.DirName, before)
-	}
-	in.aside = NewReplacedDataSuffix(time.Now(), data, log)
+	in.aside = NewReplacedDataSuffix(time.Now(), filepath.Dir(in.home.data), filepath.Dir(in.home.log))
 	return in.home.data + in.aside, nil
+}
+
+func (h dataDirs) checkReplacedDataLimit() error {
+	data := filepath.Dir(h.data)
+	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
+	if err == nil && len(kept) >= MaxReplacedDataDirs {
+		return fmt.Errorf("%s has reached the limit of %d saved copies of replaced data (directories %s%s*): remove the copies that you no longer need",
+			data, len(kept), metadata.DirName, before)
+	}
+	return err
 }
 
 // noteAside durably records that the active snapshot and log must be moved aside once they are replaced.

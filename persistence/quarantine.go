@@ -15,20 +15,15 @@ import (
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
-	"troupe/persistence/internal/ldb"
 	"troupe/persistence/metadata"
-	"troupe/persistence/wal"
 )
 
-// Damaged data are not deleted but moved to a sibling of the directory "troupe", in dataDir and in dataLogDir. The new
-// directory's name determines who may remove it.
+// Data that a server no longer uses are not deleted, but kept in a sibling of the directory "troupe", in dataDir and in
+// dataLogDir. Its name says who may remove it. Data that may be the last copy of a write are in troupe.before-<time>
+// (keep_replaced.go), which only an operator removes. Release 0.2.0 named some of those troupe.damaged-<time>.
 const (
-	// quarantinePrefix names directories with damaged data that a healthy quorum does not need. The server removes them
-	// automatically.
+	// quarantinePrefix names directories with damaged files that are known to be redundant. The server removes them.
 	quarantinePrefix = ".quarantine-"
-	// damagedPrefix names directories with damaged data that a manual repair has replaced. They may hold the last copy,
-	// so only an operator removes them.
-	damagedPrefix = ".damaged-"
 
 	suffixTime = "20060102T150405Z"
 )
@@ -58,66 +53,27 @@ func RepairTimes(dataDir string) (times []time.Time, err error) {
 	return times, err
 }
 
-// QuarantineOptions describe a repair.
-type QuarantineOptions struct {
-	// ConfirmedByQuorum means that the repair is automatic, because a healthy quorum does not need the damaged data.
-	// Such a repair replaces previously quarantined data, and is counted in RepairTimes.
-	ConfirmedByQuorum bool
-	// SelfManaged means that the server's id is stored only in its membership file, not in myid.
-	SelfManaged bool
-	Now         time.Time
-}
-
-// Quarantine replaces a member's damaged data by an empty log that is marked as incomplete, so that the server copies
-// the data from its leader before it votes. It returns the directory in dataDir that has the previous files. No process
-// may have the data open.
-func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, err error) {
-	h := dataDirsOf(dataDir, dataLogDir, nil)
-	unlock, err := h.lockForRepair()
+// keepFiles hard-links all files into new siblings of the directories "troupe", and returns their suffix. Redundant
+// files take the place of those that were quarantined before.
+func (h dataDirs) keepFiles(o RepairOptions) (suffix string, err error) {
+	prefix := before
+	switch {
+	case o.Redundant:
+		prefix, err = quarantinePrefix, h.pruneQuarantine(func(string) bool { return true })
+	case o.Automatic:
+		err = h.checkReplacedDataLimit()
+	}
 	if err != nil {
 		return "", err
 	}
-	defer unlock()
-	prefix := damagedPrefix
-	if o.ConfirmedByQuorum {
-		prefix = quarantinePrefix
-		if err := errors.Join(h.pruneQuarantine(func(string) bool { return true }), h.countRepair(o.Now)); err != nil {
-			return "", err
-		}
+	suffix = h.unusedSuffix(prefix, o.Now)
+	for _, root := range h.roots() {
+		err = errors.Join(err, linkTree(root, root+suffix))
 	}
-	stored, _ := metadata.MembershipOf(dataDir, nil) // a damaged membership file yields the zero value, with no server id
-	// Create an empty snapshot and log. With no data at all, the next start would import Apache ZooKeeper's stale files
-	// again.
-	dir, err = h.replace(prefix, o.Now, func(d Directories) error {
-		s, err := OpenSnapshot(d.Snapshot, Options{})
-		if err != nil {
-			return err
-		}
-		return errors.Join(s.Close(), wal.Create(d.Log, ldb.Options{}, wal.InitialState{Integrity: wal.LogIncomplete}))
-	})
-	if err == nil {
-		err = h.removeNames(h.data, importedFile)
-	}
-	if err == nil && o.SelfManaged && stored.ServerID == 0 {
-		err = h.forgetIdentity()
-	}
-	if err == nil {
-		err = h.removeDamagedSideFiles(!o.ConfirmedByQuorum)
-	}
-	return dir, err
-}
-
-// forgetIdentity turns a member whose membership file is lost into a new server that may join, but never bootstraps, an
-// ensemble.
-func (h dataDirs) forgetIdentity() error {
-	p, _, err := h.inUse()
 	if err != nil {
-		return err
+		return "", errors.Join(fmt.Errorf("cannot keep the damaged files: %w", err), os.RemoveAll(h.data+suffix), os.RemoveAll(h.log+suffix))
 	}
-	if err := errors.Join(h.removeNames(h.log, p.name(logName)), h.removeNames(h.data, p.name(stateName), currentFile)); err != nil {
-		return err
-	}
-	return metadata.SetMembership(filepath.Dir(h.data), nil, metadata.Membership{EnsembleExists: true})
+	return suffix, nil
 }
 
 func (h dataDirs) countRepair(now time.Time) error {
@@ -130,23 +86,6 @@ func (h dataDirs) countRepair(now time.Time) error {
 		fmt.Fprintln(&text, t.Unix())
 	}
 	return metadata.RepairTimesFile.Write(h.meta(), text.String())
-}
-
-// removeDamagedSideFiles removes the metadata files that fail their checksums. A manual repair also resets RepairTimes.
-func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
-	var names []string
-	for _, f := range metadata.Files {
-		if _, err := f.Read(h.meta()); errors.Is(err, diskerr.ErrDamaged) {
-			names = append(names, f.Name)
-		}
-	}
-	if _, err := InspectDataDirs(filepath.Dir(h.data), filepath.Dir(h.log), Options{}); errors.Is(err, diskerr.ErrDamaged) {
-		names = append(names, importedFile) // the import marker must be the damaged file, since all others that InspectDataDirs reads were just rewritten
-	}
-	if byOperator {
-		names = append(names, metadata.RepairTimesFile.Name)
-	}
-	return h.removeNames(h.data, names...)
 }
 
 func (h dataDirs) removeNames(dir string, names ...string) (err error) {
@@ -193,41 +132,30 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 	return unlock, nil
 }
 
-// replace activates a new snapshot and log, which the callback builds, and keeps all previous files in directories with
-// the given prefix. The files are hard-linked there first, so a crash leaves either the damaged data active, or the new
-// data together with the kept files.
-func (h dataDirs) replace(prefix string, now time.Time, build func(Directories) error) (dir string, err error) {
-	next := h.likelyGeneration() + 1
-	err = h.eachKind(func(_, _ string, found map[generation]bool) error {
-		for p := range found {
-			next = max(next, p+1)
+// generationAfter returns a generation above p and above all that exist.
+func (h dataDirs) generationAfter(p generation) (generation, error) {
+	err := h.eachKind(func(_, _ string, found map[generation]bool) error {
+		for existing := range found {
+			p = max(p, existing)
 		}
 		return nil
 	})
-	if err != nil {
-		return "", err
+	return p + 1, err
+}
+
+// unusedSuffix returns the suffix for new siblings of the directories "troupe": the prefix, the time, and a counter if
+// that name is taken.
+func (h dataDirs) unusedSuffix(prefix string, now time.Time) string {
+	first := prefix + now.UTC().Format(suffixTime)
+	suffix := first
+	taken := func(root string) bool {
+		_, err := os.Lstat(root + suffix)
+		return err == nil
 	}
-	suffix := prefix + now.UTC().Format(suffixTime)
-	for n := 2; slices.ContainsFunc(h.roots(), func(root string) bool { _, err := os.Lstat(root + suffix); return err == nil }); n++ {
-		suffix = fmt.Sprintf("%s%s-%d", prefix, now.UTC().Format(suffixTime), n)
+	for n := 2; slices.ContainsFunc(h.roots(), taken); n++ {
+		suffix = fmt.Sprintf("%s-%d", first, n)
 	}
-	d := h.directories(next)
-	for _, root := range h.roots() {
-		err = errors.Join(err, linkTree(root, root+suffix))
-	}
-	if err == nil {
-		err = build(d)
-	}
-	if err != nil {
-		for _, unused := range []string{d.Snapshot, d.Log, h.data + suffix, h.log + suffix} {
-			err = errors.Join(err, os.RemoveAll(unused))
-		}
-		return "", fmt.Errorf("cannot replace the damaged data: %w", err)
-	}
-	if err := h.use(next); err != nil {
-		return "", fmt.Errorf("cannot replace the damaged data: %w", err)
-	}
-	return h.data + suffix, errors.Join(h.clear(next), h.removeNames(h.log, watermarkFile))
+	return suffix
 }
 
 // likelyGeneration returns the active generation, or the best guess if the file "current" is damaged or missing.
@@ -298,10 +226,16 @@ func copyFile(from, to string) error {
 }
 
 // TrimQuarantine removes quarantined data that are older than QuarantineRetention, or on a disk that is short of space.
-// It returns the directories that it has removed.
-func TrimQuarantine(dataDir, dataLogDir string, now time.Time) (removed []string, err error) {
-	err = dataDirsOf(dataDir, dataLogDir, nil).pruneQuarantine(func(dir string) bool {
+// It keeps those of another cluster than the given one, whose quorum may be gone. It returns the directories that it
+// has removed.
+func TrimQuarantine(dataDir, dataLogDir, clusterID string, now time.Time) (removed []string, err error) {
+	h := dataDirsOf(dataDir, dataLogDir, nil)
+	err = h.pruneQuarantine(func(dir string) bool {
 		_, suffix, _ := strings.Cut(filepath.Base(dir), quarantinePrefix)
+		kept := dataDirs{log: h.log + quarantinePrefix + suffix, files: h.files}
+		if w, _ := kept.readWatermark(0); w != nil && w.Cluster() != "" && w.Cluster() != clusterID {
+			return false
+		}
 		since, unnamed := time.Parse(suffixTime, suffix[:min(len(suffix), len(suffixTime))])
 		free, unknown := FreeBytes(dir)
 		due := unnamed == nil && now.Sub(since) > QuarantineRetention || unknown == nil && free < treeBytes(dir)+quarantineHeadroom
@@ -352,20 +286,6 @@ func treeBytes(dir string) (bytes int64) {
 		return nil
 	})
 	return bytes
-}
-
-// DataVersionToken returns an opaque value that changes whenever the server's data are replaced. It combines the file
-// "current", which names the active snapshot and log, with the newest troupe.damaged-* directory, because a repair that
-// discards the server's id removes that file.
-func DataVersionToken(dataDir string) string {
-	b, _ := os.ReadFile(dataDirsOf(dataDir, "", nil).current()) // "" for the first generation, or while the file is unreadable
-	entries, _ := os.ReadDir(dataDir)                           // ReadDir sorts by name, and the names contain the time, so the newest is last
-	for _, e := range slices.Backward(entries) {
-		if strings.HasPrefix(e.Name(), metadata.DirName+damagedPrefix) {
-			return string(b) + e.Name()
-		}
-	}
-	return string(b)
 }
 
 // AwaitRepair waits until no process is repairing the data.

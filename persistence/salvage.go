@@ -2,80 +2,185 @@ package persistence
 
 import (
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/ldb"
+	"troupe/persistence/metadata"
 	"troupe/persistence/wal"
 	"troupe/wire"
 )
 
-// DamagedDataInfo is the cluster id and the commit point that can still be read from damaged files.
-type DamagedDataInfo struct {
-	ClusterID     string    // "" for a standalone server, or if it is unknown
-	CommittedZxid wire.Zxid // the last zxid that the files show to be committed
-	Empty         bool      // the log is known to have had no records
-}
+// A repair may be killed at any step. Its last step that matters is the switch to the new generation, so the next start
+// finds either the repaired data, or the same damage and the same evidence as before.
 
-// InspectDamagedData reads the provenance of damaged data from the high watermark or, without one, from the log. It changes
-// nothing.
-func InspectDamagedData(dataDir, dataLogDir string) DamagedDataInfo {
-	h := dataDirsOf(dataDir, dataLogDir, nil)
-	p := h.likelyGeneration()
-	w := h.bindingWatermark(p)
-	ensemble, committed := wal.ReadClusterIDAndCommitted(h.directories(p).Log, w)
-	return DamagedDataInfo{ClusterID: ensemble, CommittedZxid: committed, Empty: w != nil && w.LastZxid == 0 && w.Committed == 0}
-}
-
-// SalvagePlan is the longest history that can be rebuilt from a server's damaged files.
+// SalvagePlan is what can be read from a server's damaged files, and the longest history that can be rebuilt from them.
 type SalvagePlan struct {
 	*wal.SalvagePlan
+	// SideFilesDamaged says that a metadata file is unreadable. A repair removes it.
+	SideFilesDamaged bool
+
 	home       dataDirs
 	generation generation
+	version    string // the versionToken when the files were read
 }
 
-// PlanSalvage determines the longest history that can be rebuilt from damaged files, and changes nothing. The callback
-// loads the snapshot in a directory, and returns its zxid.
-func PlanSalvage(dataDir, dataLogDir string, verify func(stateDir string) (wire.Zxid, error)) (*SalvagePlan, error) {
+// PlanSalvage reads damaged files, and changes nothing. The callback loads the snapshot in a directory, and returns its
+// zxid and its pair id. It returns an ErrDamaged if the snapshot cannot be used.
+func PlanSalvage(dataDir, dataLogDir string, verify func(stateDir string) (wire.Zxid, string, error)) (*SalvagePlan, error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
-	s := &SalvagePlan{home: h, generation: h.likelyGeneration()}
+	s := &SalvagePlan{home: h, version: h.versionToken(), generation: h.likelyGeneration(), SideFilesDamaged: len(h.damagedSideFiles()) > 0}
 	d := h.directories(s.generation)
-	checkpoint, err := verify(d.Snapshot)
+	checkpoint, pairID, err := verify(d.Snapshot)
 	if err != nil && !errors.Is(err, diskerr.ErrDamaged) {
 		return nil, err
 	}
-	s.SalvagePlan = wal.PlanSalvage(d.Log, checkpoint, err == nil, h.bindingWatermark(s.generation))
+	s.SalvagePlan = wal.PlanSalvage(d.Log, wal.SalvagedSnapshot{Usable: err == nil, Zxid: checkpoint, PairID: pairID}, h.bindingWatermark(s.generation))
 	return s, nil
+}
+
+// RepairOptions describe a repair.
+type RepairOptions struct {
+	// Automatic repairs are counted in RepairTimes. Others reset that count.
+	Automatic bool
+	// Redundant says that the damaged files hold no write that is missing afterwards. They are then quarantined, and
+	// expire. Otherwise they are kept until an operator removes them.
+	Redundant bool
+	// Member says that the server is in an ensemble, and SelfManaged that its id is stored only in its membership file.
+	Member, SelfManaged bool
+	Now                 time.Time
 }
 
 // Apply replaces the server's data by the salvaged history, and returns the directory in dataDir that has the previous
 // files. No process may have the data open. An ensemble member votes with the result as if it had lost nothing.
-func (s *SalvagePlan) Apply(member bool, now time.Time) (dir string, err error) {
+func (s *SalvagePlan) Apply(o RepairOptions) (dir string, err error) {
+	h := s.home
+	return s.repair(o, func() error {
+		return h.activateNew(nil, func(d Directories) error {
+			if s.CheckpointZxid != 0 {
+				if err := linkTree(h.directories(s.generation).Snapshot, d.Snapshot); err != nil {
+					return err
+				}
+			}
+			return errors.Join(createSnapshot(d.Snapshot), s.Rebuild(d.Log, o.Member))
+		})
+	})
+}
+
+// Discard replaces a member's data by an empty log that is marked as emptied, so that the server copies the data from a
+// leader before it votes, and never bootstraps. It returns the directory in dataDir that has the previous files. No
+// process may have the data open.
+func (s *SalvagePlan) Discard(o RepairOptions) (dir string, err error) {
+	h := s.home
+	return s.repair(o, func() error {
+		stored, _ := metadata.MembershipOf(filepath.Dir(h.data), nil) // a damaged file yields the zero value, with no server id
+		if o.SelfManaged && stored.ServerID == 0 {
+			return h.forgetIdentity()
+		}
+		// With no data at all, the next start would import Apache ZooKeeper's stale files again.
+		return h.activateNew([]string{importedFile}, func(d Directories) error {
+			emptied := wal.InitialState{Integrity: wal.LogIncomplete, Emptied: true}
+			return errors.Join(createSnapshot(d.Snapshot), wal.Create(d.Log, ldb.Options{}, emptied))
+		})
+	})
+}
+
+func createSnapshot(dir string) error {
+	s, err := OpenSnapshot(dir, Options{})
+	if err != nil {
+		return err
+	}
+	return s.Close()
+}
+
+// repair keeps the present files, and then calls replace.
+func (s *SalvagePlan) repair(o RepairOptions, replace func() error) (dir string, err error) {
 	h := s.home
 	unlock, err := h.lockForRepair()
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
-	if h.likelyGeneration() != s.generation {
+	if h.versionToken() != s.version {
 		return "", diskerr.InUse(h.data, errors.New("another process replaced the data during the repair"))
 	}
-	dir, err = h.replace(damagedPrefix, now, func(d Directories) error {
-		if s.CheckpointZxid != 0 {
-			if err := linkTree(h.directories(s.generation).Snapshot, d.Snapshot); err != nil {
-				return err
-			}
-		}
-		state, err := OpenSnapshot(d.Snapshot, Options{})
-		if err != nil {
-			return err
-		}
-		if err := state.Close(); err != nil {
-			return err
-		}
-		return s.Rebuild(d.Log, member)
-	})
+	suffix, err := h.keepFiles(o)
 	if err != nil {
-		return dir, err
+		return "", err
 	}
-	return dir, h.removeDamagedSideFiles(true)
+	if err := replace(); err != nil {
+		return "", err
+	}
+	if o.Automatic {
+		return h.data + suffix, h.countRepair(o.Now)
+	}
+	return h.data + suffix, h.removeNames(h.data, metadata.RepairTimesFile.Name)
+}
+
+// activateNew switches to a new generation, which the callback builds. It removes the obsolete side files, and those
+// that are damaged.
+func (h dataDirs) activateNew(obsolete []string, build func(Directories) error) error {
+	next, err := h.generationAfter(h.likelyGeneration())
+	if err != nil {
+		return err
+	}
+	d := h.directories(next)
+	if err := build(d); err != nil {
+		return errors.Join(err, os.RemoveAll(d.Snapshot), os.RemoveAll(d.Log))
+	}
+	if err := h.removeNames(h.data, append(h.damagedSideFiles(), obsolete...)...); err != nil {
+		return err
+	}
+	if err := h.use(next); err != nil {
+		return err
+	}
+	if err := h.removeNames(h.log, watermarkFile); err != nil {
+		return err
+	}
+	return h.clear(next)
+}
+
+// forgetIdentity turns a member whose membership file is lost into a new server that may join, but never bootstraps, an
+// ensemble. The watermark goes last, because it tells a repair that resumes which cluster the data belonged to.
+func (h dataDirs) forgetIdentity() error {
+	if err := metadata.SetMembership(filepath.Dir(h.data), h.files, metadata.Membership{EnsembleExists: true}); err != nil {
+		return err
+	}
+	if err := h.clear(0); err != nil {
+		return err
+	}
+	if err := h.removeNames(h.data, append(h.damagedSideFiles(), importedFile, currentFile)...); err != nil {
+		return err
+	}
+	return h.removeNames(h.log, watermarkFile)
+}
+
+// damagedSideFiles returns the names of the metadata files that cannot be read.
+func (h dataDirs) damagedSideFiles() (names []string) {
+	for _, f := range append([]metadata.File{metadata.MembershipFile}, metadata.RequiredFiles...) {
+		if _, err := f.Read(h.meta()); errors.Is(err, diskerr.ErrDamaged) {
+			names = append(names, f.Name)
+		}
+	}
+	if _, err := h.importedZxid(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		names = append(names, importedFile)
+	}
+	return names
+}
+
+// Outdated reports whether another repair has replaced the data since they were read.
+func (s *SalvagePlan) Outdated() bool { return s.home.versionToken() != s.version }
+
+// versionToken returns a value that every repair changes, as long as no server has the files open.
+func (h dataDirs) versionToken() string {
+	current, _ := os.ReadFile(h.current()) // a file that cannot be read counts as empty
+	membership, _ := os.ReadFile(filepath.Join(h.data, metadata.MembershipFile.Name))
+	token := string(current) + string(membership)
+	if _, err := os.Stat(h.watermarkPath()); err == nil {
+		token += watermarkFile
+	}
+	return token
 }

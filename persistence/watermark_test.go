@@ -106,7 +106,7 @@ func TestWatermark_DetectsLostWritesOnEveryOpen(t *testing.T) {
 						t.Fatalf("Open = %v, want ErrDamaged", err)
 					}
 				}
-				if got := InspectDamagedData(m.dir, ""); got.ClusterID != "ours" || got.CommittedZxid != m.records[58].Zxid {
+				if got := planSalvage(t, m.dir); got.ClusterID() != "ours" || got.CommittedZxid != m.records[58].Zxid {
 					t.Errorf("provenance = %+v, want ensemble ours, committed %v", got, m.records[58].Zxid)
 				}
 			})
@@ -176,11 +176,7 @@ func TestWatermark_LiveCopyOfDataDirOpensButMayNotVote(t *testing.T) {
 func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	m := newMarked(t, true)
 	m.close()
-	plan := func() *SalvagePlan {
-		s, err := PlanSalvage(m.dir, "", func(string) (wire.Zxid, error) { return 0, diskerr.ErrDamaged })
-		require.NoError(m, err)
-		return s
-	}
+	plan := func() *SalvagePlan { return planSalvage(t, m.dir) }
 	if s := plan(); !s.NothingLost || s.LastRecoveredZxid != m.records[59].Zxid {
 		t.Errorf("salvage of an intact log: complete = %v, end = %v; want all records", s.NothingLost, s.LastRecoveredZxid)
 	}
@@ -189,7 +185,7 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	if s.NothingLost || s.LastLoggedZxid != m.records[59].Zxid || s.LastRecoveredZxid >= s.LastLoggedZxid || s.LastRecoveredZxid < m.records[49].Zxid {
 		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.NothingLost, s.LastRecoveredZxid, s.LastLoggedZxid)
 	}
-	kept, err := s.Apply(true, time.Now())
+	kept, err := s.Apply(RepairOptions{Member: true, Now: time.Now()})
 	require.NoError(m, err)
 	require.NoError(m, m.open())
 	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.LastRecoveredZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
@@ -200,15 +196,15 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 
 func TestQuarantine_LimitsKeptCopiesAndCountsRepairs(t *testing.T) {
 	m, now := newMarked(t, false), time.Now()
-	if _, err := Quarantine(m.dir, "", QuarantineOptions{ConfirmedByQuorum: true, Now: now}); !errors.Is(err, diskerr.ErrInUse) {
+	if _, err := planSalvage(t, m.dir).Discard(RepairOptions{Automatic: true, Redundant: true, Now: now}); !errors.Is(err, diskerr.ErrInUse) {
 		t.Fatalf("with open files: %v, want ErrInUse", err)
 	}
 	m.close()
-	byOperator, err := Quarantine(m.dir, "", QuarantineOptions{Now: now})
+	byOperator, err := planSalvage(t, m.dir).Discard(RepairOptions{Now: now})
 	require.NoError(m, err)
 	var last string
 	for i := range 3 {
-		last, err = Quarantine(m.dir, "", QuarantineOptions{ConfirmedByQuorum: true, Now: now.Add(time.Duration(i) * time.Second)})
+		last, err = planSalvage(t, m.dir).Discard(RepairOptions{Automatic: true, Redundant: true, Now: now.Add(time.Duration(i) * time.Second)})
 		require.NoError(m, err)
 	}
 	kept := func(want ...string) {
@@ -221,10 +217,10 @@ func TestQuarantine_LimitsKeptCopiesAndCountsRepairs(t *testing.T) {
 	if times, err := RepairTimes(m.dir); len(times) != 3 || err != nil {
 		t.Errorf("repairs = %v, %v; want 3", times, err)
 	}
-	_, err = TrimQuarantine(m.dir, "", now.Add(2*QuarantineRetention))
+	_, err = TrimQuarantine(m.dir, "", "ours", now.Add(2*QuarantineRetention))
 	require.NoError(m, err)
 	kept(byOperator)
-	if require.NoError(m, m.open()); m.log.LastZxid() != 0 || m.log.IsIntact() {
+	if require.NoError(m, m.open()); m.log.LastZxid() != 0 || m.log.IsIntact() || !m.log.WasEmptied() {
 		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.LastZxid(), m.log.IsIntact())
 	}
 }
@@ -269,4 +265,12 @@ func TestScrub_ToleratesConcurrentFileCreationAndDeletion(t *testing.T) {
 		}
 	}
 	require.NoError(m, <-done)
+}
+
+// planSalvage plans the salvage of a log whose snapshot is unusable.
+func planSalvage(t *testing.T, dir string) *SalvagePlan {
+	t.Helper()
+	s, err := PlanSalvage(dir, "", func(string) (wire.Zxid, string, error) { return 0, "", diskerr.ErrDamaged })
+	require.NoError(t, err)
+	return s
 }

@@ -40,6 +40,7 @@ const (
 	LastCopyNeverDeleted        Invariant = "last copy"
 	IntactMajorityServes        Invariant = "intact majority"
 	RepairAdviceRestoresService Invariant = "remedy"
+	SafeToStop                  Invariant = "safe to stop"
 )
 
 // Invariants states each invariant. The first ones are Zab's properties (Junqueira, Reed, Serafini, DSN'11; prefix
@@ -76,6 +77,7 @@ var Invariants = []struct {
 	{NoSecondBootstrap, "no server bootstraps an ensemble if its discovery finds a member of another ensemble, or if such a member has probed it"},
 	{FollowerMatchesLeader, "a follower serves no data that its leader lacks, whatever its disk held before"},
 	{LastCopyNeverDeleted, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
+	{SafeToStop, "after a stop that the ensemble's health calls safe, the voters that could vote after a restart are a quorum"},
 	{IntactMajorityServes, "a majority that no operator mistake has affected serves its data again without manual repair"},
 	{RepairAdviceRestoresService, "a remedy, carried out on one server or on all that show it, restores service with the data of the unaffected majority"},
 }

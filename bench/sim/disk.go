@@ -113,6 +113,7 @@ type disk struct {
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
+	emptied           bool                  // a repair has discarded the data, so the server must not bootstrap
 	apacheDiskState
 	restored
 

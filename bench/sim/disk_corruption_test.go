@@ -10,3 +10,28 @@ func TestSim_DamagedMinorityRepairsItself(t *testing.T) {
 		}
 	}
 }
+
+func TestSim_PairsOfDiskFaultsLoseNothingRecoverable(t *testing.T) {
+	for name, c := range map[string]struct {
+		scenario Scenario
+		reached  func(Result) int // counts what shows that the scenario has had its effect
+	}{
+		"running servers":   {DamageWhileRunning, func(r Result) int { return r.UnsafeStopsRefused }},
+		"stopped majority":  {DamagedMajority, func(r Result) int { return r.OperatorRepairs }},
+		"rolled-back peers": {RolledBackPeers, func(r Result) int { return r.OperatorRepairs }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			reached := 0
+			for seed := range number(t, "TROUPE_SIM_DISKS", 6) {
+				r, err := Run(Options{Seed: uint64(seed), Scenario: c.scenario})
+				if err != nil {
+					t.Errorf("seed %d: %v", seed, err)
+				}
+				reached += c.reached(r)
+			}
+			if reached == 0 {
+				t.Error("no run has reached the situation under test")
+			}
+		})
+	}
+}

@@ -151,7 +151,9 @@ func (n *node) perform(f zab.Effect) {
 	case zab.ReadLog:
 		n.readLog(f)
 	case zab.SendSnapshot:
-		n.transfer(f)
+		if !n.failsToSendSnapshot(f) {
+			n.transfer(f)
+		}
 		n.w.maybeCrash(n)
 	case zab.ValidateReconfig:
 		n.validateReconfig(f.Request)

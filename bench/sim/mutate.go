@@ -71,6 +71,11 @@ const (
 	IgnoreEpochHistory
 	BootstrapWithoutWaiting
 	VoteWithTruncatedLog
+	RepairWithoutQuorum
+	AcceptLossOnAnyServer
+	RepairComparesOnlyZxids
+	DiscardIntactTree
+	HealthIgnoresDisks
 	MemberRunsStandalone
 	LeadBeforeCutover
 	ForgetApacheVoterRole
@@ -108,6 +113,11 @@ var bugs = [NumPlantedBugs]string{
 	BootstrapWithoutWaiting:    "two empty servers of three elect a leader before the third has reported its data",
 	WipedServerVotes:           "a server that may have lost its log votes like any other",
 	VoteWithTruncatedLog:       "a server mistakes a truncated log for a torn write, and votes with it",
+	RepairWithoutQuorum:        "'troupe repair' empties a server without asking its peers, and emptied servers bootstrap",
+	AcceptLossOnAnyServer:      "a damaged server votes with what it can recover, although another one can recover more",
+	RepairComparesOnlyZxids:    "a damaged server takes equal zxids as proof that its peers have its writes",
+	DiscardIntactTree:          "a running server with a damaged file discards its tree, although the leader cannot send a snapshot",
+	HealthIgnoresDisks:         "the ensemble's health counts voters that could not vote after a restart",
 	ServeBeforeQuorumSync:      "a leader serves clients before a quorum has acknowledged its history",
 	LearnerMissesFirstProposal: "a learner misses the first record that is proposed after the leader has sent its history",
 	LearnerSkipsTruncation:     "a learner keeps records that the leader does not have",

@@ -47,6 +47,9 @@ const (
 	DiskCorruption                      // the disks of a minority are damaged
 	SlowDisks                           // syncs take up to a second, and the power fails meanwhile
 	SlowLeader                          // the leader's disk, or every disk, is slow for a long time
+	DamageWhileRunning                  // the disks of a running majority are damaged, and an operator restarts a server
+	DamagedMajority                     // the disks of a stopped majority are damaged, and an operator repairs them
+	RolledBackPeers                     // the last copy of some writes is on a damaged disk, since the other disks were rolled back
 )
 
 // configure sets the parameters that the scenario needs.
@@ -58,6 +61,12 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = 3, 0
 	case MajorityWiped, DiskCorruption:
 		*voters, *observers = pick(w, []int{3, 3, 5}), 0
+	case DamageWhileRunning, DamagedMajority:
+		*voters, *observers = pick(w, []int{3, 3, 5}), 0
+		w.params.faultsUntil, w.params.crashOdds = 4*time.Second, 0
+	case RolledBackPeers:
+		*voters, *observers = 3, 0
+		w.params.faultsUntil, w.params.crashOdds, w.params.lastCounter = 4*time.Second, 0, 0
 	case OneDiskWiped:
 		*voters = 3
 		if w.rnd.IntN(2) == 0 { // add epoch rollovers, so that the wiped server may also have lost its accepted epoch
@@ -163,6 +172,12 @@ func (s Scenario) planAccident(w *world) {
 		w.planSlowLeader()
 	case DiskCorruption:
 		w.planDamage()
+	case DamageWhileRunning:
+		w.planDamageWhileRunning()
+	case DamagedMajority:
+		w.planDamagedMajority()
+	case RolledBackPeers:
+		w.planRolledBackPeers()
 	case StaleDisk:
 		w.planStaleDisk()
 	case MemberWithStandaloneConfig:

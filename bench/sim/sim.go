@@ -46,7 +46,8 @@ type Result struct {
 	DetectedLogGaps                       int           // gaps in a leader's proposals that a follower detected
 	LostDisks                             int           // disks that self-managed servers lost
 	DivergedServers                       int           // servers with committed records that their leader lacked
-	DiskRepairs                           int           // damaged disks that were quarantined
+	DiskRepairs                           int           // damaged disks that were repaired
+	UnsafeStopsRefused                    int           // stops of a server that the ensemble's health advised against
 	FencedServers                         int           // servers that have lost a split brain
 	DiscardedStandaloneDirs               int           // standalone servers whose data were moved aside because no client had written
 	DiskWrites                            int           // synced disk operations, counted only with Options.Import

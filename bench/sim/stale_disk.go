@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"troupe/cluster/zab"
@@ -50,13 +51,13 @@ func (d *disk) copied() disk {
 	return c
 }
 
-// resetChecksTo rolls the checker's committed history back to the records that a or b has. All later records count as
-// lost.
-func (w *world) resetChecksTo(a, b *node) {
+// resetChecksTo rolls the checker's committed history back to the records that any of the servers has. All later
+// records count as lost.
+func (w *world) resetChecksTo(servers ...*node) {
 	links, trees, kept := w.history.links, w.history.trees, 0
 	primaries, broadcast := w.history.primaries, w.history.broadcast
 	for i, l := range links {
-		if has(a, l) || has(b, l) {
+		if slices.ContainsFunc(servers, func(n *node) bool { return has(n, l) }) {
 			kept = i + 1
 		}
 	}

@@ -21,7 +21,7 @@ type Status string
 // The health statuses of an ensemble.
 const (
 	Healthy     Status = "healthy"     // all members serve clients and keep up
-	Degraded    Status = "degraded"    // a quorum serves clients, but not all members do
+	Degraded    Status = "degraded"    // a quorum serves clients, but not all servers are healthy
 	Unavailable Status = "unavailable" // no quorum serves clients, as far as the reporting server knows
 )
 
@@ -35,6 +35,11 @@ const (
 	Syncing State = "syncing" // the member is connected to the leader, and catching up
 	Down    State = "down"    // the member is not connected to the leader
 	Unknown State = "unknown" // there is no recent report from a leader
+
+	// A member in one of these states may still serve clients, but could not vote after a restart.
+	DiskDamaged State = "disk_damaged" // the member has corrupt files
+	DiskLost    State = "disk_lost"    // the member's data directory or log is gone
+	DiskStalled State = "disk_stalled" // writes to the member's disk hang or fail
 )
 
 const (
@@ -65,7 +70,7 @@ type Member struct {
 	// LagWrites is the number of committed writes that the member has not logged, or -1 if the lag spans epochs.
 	LagWrites int64 `json:"lag_writes"`
 	LagMillis int64 `json:"lag_ms"`
-	// SafeToStop is true if the other serving members form a quorum without this one.
+	// SafeToStop is true if the other healthy voters form a quorum without this member.
 	SafeToStop bool `json:"safe_to_stop"`
 	Release
 }
@@ -90,6 +95,8 @@ type Report struct {
 	// ClusterVersionHeld reports whether a member has upgrade.autoFinalize=false.
 	ClusterVersionHeld bool     `json:"cluster_version_held"`
 	Members            []Member `json:"members"`
+	// NonMembers are servers that follow the leader, although they were never added to the ensemble or were removed.
+	NonMembers []wire.ServerID `json:"non_members,omitempty"`
 }
 
 // View is one server's knowledge of the ensemble, which is the input of Assess.
@@ -104,6 +111,9 @@ type View struct {
 	Progress          []peermsg.LearnerProgress
 	HasProgressReport bool
 	ReportAge         time.Duration
+	// DiskFaults are those in the leader's last report. OwnDiskFault takes precedence for this server.
+	DiskFaults   []peermsg.ServerDiskFault
+	OwnDiskFault peermsg.DiskFault
 	// WantVoters is the number of voters that an ensemble with automatic membership should have, otherwise 0.
 	WantVoters     int
 	ClusterVersion uint8
@@ -116,10 +126,16 @@ func Assess(v View) Report {
 	if v.HasProgressReport && v.Leader != v.Self && v.Leader != wire.Nobody {
 		r.ReportAgeMillis = v.ReportAge.Milliseconds()
 	}
-	healthy := make(map[wire.ServerID]bool)
+	healthy, acknowledging := make(map[wire.ServerID]bool), make(map[wire.ServerID]bool)
 	for i := range r.Members {
 		m := &r.Members[i]
 		v.observe(m)
+		fault := v.diskFault(m.ID)
+		connected := m.State == Serving || m.State == Lagging
+		acknowledging[m.ID] = m.Voter && connected && fault != peermsg.DiskLost
+		if fault != peermsg.DiskOK {
+			m.State = stateOf(fault)
+		}
 		r.ClusterVersionHeld = r.ClusterVersionHeld || m.PinsClusterVersion
 		if m.Voter {
 			r.Voters++
@@ -136,6 +152,10 @@ func Assess(v View) Report {
 		r.Status, r.Problems = Unavailable, []string{v.LeaderlessReason}
 		return r
 	}
+	r.NonMembers = v.nonMembers()
+	for _, id := range r.NonMembers {
+		r.Problems = append(r.Problems, fmt.Sprintf("server %d follows the leader, but is not a member: add it with 'troupe ensemble add', or stop it", id))
+	}
 	if r.Voters < v.WantVoters { // only a warning, since an operator may have removed servers
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the ensemble has %d of the %d voters that ensemble.size asks for", r.Voters, v.WantVoters))
 	}
@@ -144,7 +164,7 @@ func Assess(v View) Report {
 	}
 	r.FailureTolerance = tolerance(v.Quorum, healthy)
 	switch {
-	case v.fresh() && !v.Quorum.IsQuorum(r.votersIn(Serving, Lagging)):
+	case v.fresh() && !v.Quorum.IsQuorum(acknowledging):
 		// The serving voters are not a quorum, for example while one is still receiving a snapshot.
 		r.Status = Unavailable
 	case len(r.Problems) > 0:
@@ -186,8 +206,54 @@ func (v View) observe(m *Member) {
 	}
 }
 
+func (v View) diskFault(id wire.ServerID) peermsg.DiskFault {
+	if id == v.Self {
+		return v.OwnDiskFault
+	}
+	for _, f := range v.DiskFaults {
+		if f.Server == id && v.Leader != wire.Nobody && v.fresh() {
+			return f.Fault
+		}
+	}
+	return peermsg.DiskOK
+}
+
+func stateOf(fault peermsg.DiskFault) State {
+	switch fault {
+	case peermsg.DiskLost:
+		return DiskLost
+	case peermsg.DiskStalled:
+		return DiskStalled
+	}
+	return DiskDamaged
+}
+
+// nonMembers returns the servers that serve clients without being in the membership.
+func (v View) nonMembers() (ids []wire.ServerID) {
+	add := func(id wire.ServerID) {
+		member := slices.ContainsFunc(v.Members, func(m Member) bool { return m.ID == id })
+		if !member && id != wire.Nobody && id != v.Leader && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	add(v.Self)
+	for _, p := range v.Progress {
+		if p.Serving && v.fresh() {
+			add(p.Server)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 func (m Member) problem() string {
 	switch m.State {
+	case DiskDamaged:
+		return fmt.Sprintf("server %d has damaged files, and could not vote after a restart", m.ID)
+	case DiskLost:
+		return fmt.Sprintf("server %d has lost its data directory or its log, and acknowledges no writes", m.ID)
+	case DiskStalled:
+		return fmt.Sprintf("the disk of server %d does not complete writes", m.ID)
 	case Lagging:
 		return fmt.Sprintf("server %d is %v behind the leader", m.ID, (time.Duration(m.LagMillis) * time.Millisecond).Round(time.Second))
 	case Syncing:
@@ -196,14 +262,6 @@ func (m Member) problem() string {
 		return fmt.Sprintf("server %d is down or not connected to the leader", m.ID)
 	}
 	return fmt.Sprintf("the leader has not reported on server %d", m.ID)
-}
-
-func (r Report) votersIn(states ...State) map[wire.ServerID]bool {
-	ids := make(map[wire.ServerID]bool)
-	for _, m := range r.Members {
-		ids[m.ID] = m.Voter && slices.Contains(states, m.State)
-	}
-	return ids
 }
 
 // Member returns the member with an id.
@@ -250,6 +308,8 @@ func (r Report) CanFinalizeUpgrade(version uint8) error {
 	}
 	for _, m := range r.Members {
 		switch {
+		case m.State == DiskDamaged, m.State == DiskLost, m.State == DiskStalled:
+			return fmt.Errorf("%s: repair it first", m.problem())
 		case m.State != Serving && m.State != Lagging:
 			return fmt.Errorf("%s: start it, or remove it from the ensemble", m.problem())
 		case m.MaxClusterVersion < version:

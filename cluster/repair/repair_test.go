@@ -23,28 +23,67 @@ func TestDecide_AllowsRepairOnlyIfAQuorumHasTheData(t *testing.T) {
 	grown := func(p *PeerHealth) {
 		p.Config.Voters, p.LastZxidPerEpoch = []wire.ServerID{1, 2, 3, 4, 5}, []wire.Zxid{z(3, 6)}
 	}
-	local := LocalData{Self: 1, ClusterID: "a", CommittedZxid: z(2, 9)}
+	idle := func(p *PeerHealth) { p.Serving, p.LogIntact = false, true }
+	damaged := func(recoverable wire.Zxid) func(*PeerHealth) {
+		return func(p *PeerHealth) {
+			p.Serving, p.Damaged, p.LastZxidPerEpoch, p.RecoverableZxid = false, true, nil, &recoverable
+		}
+	}
+	tenure := func(id uint64) peermsg.EpochHistory { return peermsg.EpochHistory{{First: 2, Number: id}} }
+	ledBy := func(id uint64) func(*PeerHealth) { return func(p *PeerHealth) { p.History = tenure(id) } }
+	local := func(change ...func(*LocalData)) LocalData {
+		l := LocalData{Self: 1, Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, ClusterID: "a",
+			CommittedZxid: z(2, 9), LastZxid: z(2, 9), RecoverableZxid: z(2, 6), History: tenure(7)}
+		for _, f := range change {
+			f(&l)
+		}
+		return l
+	}
+	unknown := func(l *LocalData) { *l = LocalData{Self: 1, Config: l.Config} }
+	lossless := func(l *LocalData) { l.Lossless, l.RecoverableZxid = true, l.LastZxid }
+	both := []PeerHealth{peer(2), peer(3)}
+	rolledBack := []PeerHealth{peer(2, ends(z(3, 5), z(2, 4))), peer(3, ends(z(3, 5), z(1, 20)))}
+	type outcome struct {
+		action    Action
+		obstacle  Obstacle
+		redundant bool
+	}
+	copies, copiesAndKeeps, rebuilds := outcome{CopyFromPeers, None, true}, outcome{CopyFromPeers, None, false}, outcome{Rebuild, None, false}
+	waits := func(o Obstacle) outcome { return outcome{Wait, o, false} }
 	for name, c := range map[string]struct {
-		local LocalData
-		peers []PeerHealth
-		want  Verdict
+		local   LocalData
+		peers   []PeerHealth
+		request Request
+		want    outcome
 	}{
-		"both peers serve":                {local, []PeerHealth{peer(2), peer(3)}, SafeToRepair},
-		"nobody answers":                  {local, nil, NoQuorum},
-		"one peer at two addresses":       {local, []PeerHealth{peer(2), peer(2)}, NoQuorum},
-		"its own answer":                  {local, []PeerHealth{peer(1), peer(2)}, NoQuorum},
-		"an observer":                     {local, []PeerHealth{peer(2), peer(4)}, NoQuorum},
-		"a peer that is not synchronized": {local, []PeerHealth{peer(2), peer(3, func(p *PeerHealth) { p.Serving = false })}, NoQuorum},
-		"a peer that is damaged, too":     {local, []PeerHealth{peer(2), peer(3, func(p *PeerHealth) { p.Damaged = true })}, NoQuorum},
-		"a later, larger configuration":   {local, []PeerHealth{peer(2), peer(3, grown)}, NoQuorum},
-		"another cluster":                 {local, []PeerHealth{peer(2, other), peer(3, other)}, OtherCluster},
-		"an unknown cluster":              {LocalData{Self: 1}, []PeerHealth{peer(2), peer(3)}, UnknownCluster},
-		"an empty log fits any cluster":   {LocalData{Self: 1, Empty: true}, []PeerHealth{peer(2), peer(3)}, SafeToRepair},
-		"peers that were rolled back":     {local, []PeerHealth{peer(2, ends(z(3, 5), z(2, 4))), peer(3, ends(z(3, 5), z(1, 20)))}, PeersLackWrites},
-		"peers with trimmed logs":         {local, []PeerHealth{peer(2, ends(z(7, 1))), peer(3, ends(z(7, 1)))}, SafeToRepair},
+		"both peers serve":                {local(), both, Automatic, copies},
+		"nobody answers":                  {local(), nil, Automatic, waits(NoQuorum)},
+		"nobody answers an operator":      {local(), nil, Manual, waits(NoQuorum)},
+		"one peer at two addresses":       {local(), []PeerHealth{peer(2), peer(2)}, Automatic, waits(NoQuorum)},
+		"its own answer":                  {local(), []PeerHealth{peer(1), peer(2)}, Automatic, waits(NoQuorum)},
+		"an observer":                     {local(), []PeerHealth{peer(2), peer(4)}, Automatic, waits(NoQuorum)},
+		"a peer that is not synchronized": {local(), []PeerHealth{peer(2), peer(3, idle)}, AcceptDataLoss, waits(PeersNotReady)},
+		"a serving peer with damage":      {local(), []PeerHealth{peer(2), peer(3, func(p *PeerHealth) { p.Damaged = true })}, Manual, waits(PeersNotReady)},
+		"a later, larger configuration":   {local(), []PeerHealth{peer(2), peer(3, grown)}, Automatic, waits(NoQuorum)},
+		"another cluster":                 {local(), []PeerHealth{peer(2, other), peer(3, other)}, Manual, waits(OtherCluster)},
+		"an unknown cluster":              {local(unknown), both, Automatic, waits(UnknownCluster)},
+		"an unknown cluster, confirmed":   {local(unknown), both, Manual, copiesAndKeeps},
+		"an empty log fits any cluster":   {local(unknown, func(l *LocalData) { l.Empty = true }), both, Automatic, copies},
+		"peers that were rolled back":     {local(), rolledBack, Manual, waits(PeersLackWrites)},
+		"rolled back, and loss accepted":  {local(), rolledBack, AcceptDataLoss, rebuilds},
+		"equal zxids of another leader":   {local(), []PeerHealth{peer(2, ledBy(8)), peer(3, ledBy(8))}, Automatic, waits(PeersLackWrites)},
+		"equal zxids of the same leader":  {local(), []PeerHealth{peer(2, ledBy(7)), peer(3, ledBy(7))}, Automatic, copies},
+		"a last record that peers lack":   {local(func(l *LocalData) { l.LastZxid++ }), both, Automatic, copiesAndKeeps},
+		"peers with trimmed logs":         {local(), []PeerHealth{peer(2, ends(z(7, 1))), peer(3, ends(z(7, 1)))}, Automatic, copies},
+		"every write can be read":         {local(lossless), nil, Automatic, outcome{Rebuild, None, true}},
+		"readable, but the id is lost":    {local(lossless, func(l *LocalData) { l.IdentityLost = true }), both, Manual, copies},
+		"another one can recover more":    {local(), []PeerHealth{peer(2, damaged(z(2, 8))), peer(3, idle, ends(z(2, 7)))}, AcceptDataLoss, waits(NoQuorum)},
+		"this one can recover the most":   {local(), []PeerHealth{peer(2, damaged(z(2, 5))), peer(3, damaged(0))}, AcceptDataLoss, rebuilds},
+		"an intact one has the most":      {local(), []PeerHealth{peer(2, damaged(z(2, 8))), peer(3, idle)}, AcceptDataLoss, rebuilds},
 	} {
-		if got, _ := DecideRepair(c.local, c.peers); got != c.want {
-			t.Errorf("%s: verdict = %d, want %d", name, got, c.want)
+		d := Decide(c.local, c.peers, c.request)
+		if got := (outcome{d.Action, d.Obstacle, d.Redundant}); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }
@@ -60,12 +99,13 @@ func TestPolicy_RefusesUnsafeAndRepeatedRepairs(t *testing.T) {
 		policy Policy
 		want   Refusal
 	}{
-		"first repair":       {hours(), Allowed},
-		"third in a day":     {hours(30, 2, 1), Allowed},
-		"fourth in a day":    {hours(23, 2, 1), TooManyRepairs},
-		"standalone":         {Policy{Enabled: true}, NoPeers},
-		"disabled":           {Policy{HasPeers: true}, Disabled},
-		"empty logs trusted": {Policy{Enabled: true, HasPeers: true, TrustEmptyServers: true}, TrustEmptyServersSet},
+		"first repair":         {hours(), Allowed},
+		"third in a day":       {hours(30, 2, 1), Allowed},
+		"fourth in a day":      {hours(23, 2, 1), TooManyRepairs},
+		"standalone":           {Policy{Enabled: true}, NoPeers},
+		"standalone, readable": {Policy{Enabled: true, CanRebuild: true}, Allowed},
+		"disabled":             {Policy{HasPeers: true}, Disabled},
+		"empty logs trusted":   {Policy{Enabled: true, HasPeers: true, TrustEmptyServers: true}, TrustEmptyServersSet},
 	} {
 		if got := c.policy.RefusalReason(); got != c.want {
 			t.Errorf("%s: refusal = %d, want %d", name, got, c.want)

@@ -173,7 +173,10 @@ type (
 	// SendDigest asks the driver to send the leader the digest of this server's tree at Zxid.
 	SendDigest struct{ Zxid wire.Zxid }
 	// ProgressReport reports the replication progress of all learners, as received from the leader.
-	ProgressReport struct{ Learners []peermsg.LearnerProgress }
+	ProgressReport struct {
+		Learners   []peermsg.LearnerProgress
+		DiskFaults []peermsg.ServerDiskFault
+	}
 )
 
 func (Start) event()               {}

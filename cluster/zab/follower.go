@@ -43,17 +43,19 @@ type Follower struct {
 
 	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
 	// durable.
-	last           wire.Zxid // last record appended
-	logged         wire.Zxid // last record that is durable
-	committed      wire.Zxid // records up to this zxid are committed once they are durable locally
-	onQuorum       wire.Zxid // records up to this zxid are committed, even if not durable locally
-	applied        wire.Zxid
-	state          state     // cluster version and membership as of the last record applied
-	lastAcked      wire.Zxid // last zxid acknowledged to the leader
-	tail           queue     // records appended but not yet applied
-	progress       time.Duration
-	now            time.Duration
-	reportedMemory MemoryUsage // the memory usage last reported to the leader
+	last              wire.Zxid // last record appended
+	logged            wire.Zxid // last record that is durable
+	committed         wire.Zxid // records up to this zxid are committed once they are durable locally
+	onQuorum          wire.Zxid // records up to this zxid are committed, even if not durable locally
+	applied           wire.Zxid
+	state             state     // cluster version and membership as of the last record applied
+	lastAcked         wire.Zxid // last zxid acknowledged to the leader
+	tail              queue     // records appended but not yet applied
+	progress          time.Duration
+	now               time.Duration
+	reportedMemory    MemoryUsage // the memory usage last reported to the leader
+	reportedDiskFault peermsg.DiskFault
+	diskFaults        []peermsg.ServerDiskFault // the faults that belong to the next ProgressReport
 }
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
@@ -114,6 +116,8 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 		}
 	case MemoryUsage:
 		return f.reportMemory(e, out)
+	case DiskFault:
+		return f.reportDiskFault(e.Fault, out)
 	case ClientsPaused:
 		return append(out, Send{f.m.Leader, &peermsg.PauseWritesAck{JoinAttemptID: f.m.JoinID}})
 	case RequestLeadership:
@@ -183,8 +187,12 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return f.onEpochRollover(m, out)
 	case *peermsg.DigestRequest:
 		return append(out, SendDigest{m.Zxid})
+	case *peermsg.DiskReport:
+		f.diskFaults = m.Faults
 	case *peermsg.ProgressReport:
-		return append(out, ProgressReport{m.Learners})
+		report := ProgressReport{m.Learners, f.diskFaults}
+		f.diskFaults = nil
+		return append(out, report)
 	case *peermsg.DigestMismatch:
 		f.ended = true
 		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
@@ -235,6 +243,8 @@ func leaderJoinID(m peermsg.PeerMessage) peermsg.JoinAttemptID {
 	case *peermsg.EpochRollover:
 		return m.JoinAttemptID
 	case *peermsg.DigestRequest:
+		return m.JoinAttemptID
+	case *peermsg.DiskReport:
 		return m.JoinAttemptID
 	case *peermsg.ProgressReport:
 		return m.JoinAttemptID

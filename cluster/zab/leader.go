@@ -122,6 +122,7 @@ type LeaderStats struct {
 	Followers, Observers int // learners that serve clients, with and without a vote
 	PendingSyncs         int // client syncs waiting for a quorum to verify the leader
 	Progress             []peermsg.LearnerProgress
+	DiskFaults           []peermsg.ServerDiskFault
 }
 
 // Stats counts the learners and the waiting syncs.
@@ -134,7 +135,7 @@ func (l *Leader) Stats() LeaderStats {
 			}
 		}
 	}
-	c.Progress = l.reporter.all()
+	c.Progress, c.DiskFaults = l.reporter.all(), l.reporter.diskFaults()
 	for _, id := range l.order {
 		switch n := l.learners[id]; {
 		case n.stage != serving:
@@ -188,6 +189,11 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		l.memory.usage = e
 		l.memory.update()
 		return out
+	case DiskFault:
+		l.reporter.setDiskFault(&l.reporter.diskFault, e.Fault)
+		return out
+	case SnapshotUnreadable:
+		return l.onSnapshotUnreadable(out)
 	case OwnDigest:
 		return l.digests.onOwnDigest(e, out)
 	case ReconfigValidated:
@@ -248,6 +254,10 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 		return l.digests.onDigest(n, m, out)
 	case *peermsg.MemoryReport:
 		n.memoryUsage = MemoryUsage{Percent: int(min(m.UsedPercent, math.MaxInt32)), Full: m.Full}
+	case *peermsg.DiskReport:
+		for _, f := range m.Faults {
+			l.reporter.setDiskFault(&n.diskFault, f.Fault)
+		}
 	case *peermsg.PauseWritesAck:
 		n.pause = pauseConfirmed
 	case *peermsg.TransferLeadership:
@@ -276,6 +286,8 @@ func learnerJoinID(m peermsg.PeerMessage) peermsg.JoinAttemptID {
 	case *peermsg.AckEpochRollover:
 		return m.JoinAttemptID
 	case *peermsg.Digest:
+		return m.JoinAttemptID
+	case *peermsg.DiskReport:
 		return m.JoinAttemptID
 	case *peermsg.MemoryReport:
 		return m.JoinAttemptID

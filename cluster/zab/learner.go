@@ -74,6 +74,7 @@ type learner struct {
 	confirmed   uint64
 	digest      *uint64     // the learner's answer to the current digest request, or nil
 	memoryUsage MemoryUsage // the learner's last reported memory usage
+	diskFault   peermsg.DiskFault
 	pause       pauseState
 }
 

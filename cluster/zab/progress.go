@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"troupe/wire/peermsg"
+	"troupe/wire/schema"
 )
 
 // progressInterval is how often the leader sends a ProgressReport.
@@ -14,7 +15,9 @@ type progressReporter struct {
 	*tenure
 	pipeline *pipeline
 
-	sentAt time.Duration // when the last ProgressReport was sent
+	sentAt           time.Duration     // when the last ProgressReport was sent
+	diskFault        peermsg.DiskFault // the fault of this server's disk
+	diskFaultChanged bool              // a fault has begun or ended since the last ProgressReport
 }
 
 // of returns a learner's replication lag. MissingRecords is -1 if the lag spans epochs and cannot be counted.
@@ -43,12 +46,15 @@ func (p *progressReporter) all() (all []peermsg.LearnerProgress) {
 // send sends every learner the progress of all learners, so that operators can see it on any server.
 // Learners whose release cannot read the message are skipped.
 func (p *progressReporter) send(out []Effect) []Effect {
-	if p.phase != broadcasting || p.now-p.sentAt < progressInterval && !p.learnerLost {
+	if p.phase != broadcasting || p.now-p.sentAt < progressInterval && !p.learnerLost && !p.diskFaultChanged {
 		return out
 	}
-	p.sentAt, p.learnerLost = p.now, false
-	all := p.all()
+	p.sentAt, p.learnerLost, p.diskFaultChanged = p.now, false, false
+	all, faults := p.all(), p.diskFaults()
 	for _, id := range p.order {
+		if len(faults) > 0 && p.supportedVersion(id) >= schema.ClusterVersionDiskReport {
+			out = append(out, Send{id, &peermsg.DiskReport{JoinAttemptID: p.learners[id].join, Faults: faults}})
+		}
 		m := &peermsg.ProgressReport{JoinAttemptID: p.learners[id].join, Learners: all}
 		if p.supportedVersion(id) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})

@@ -83,12 +83,7 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 	if !l.disk.observe(l.pipeline.sealed(), l.pipeline.durable, l.pipeline.committed, l.now) || l.phase != broadcasting || l.reconfig.change != nil {
 		return out
 	}
-	var best *learner
-	for _, id := range l.order {
-		if n := l.learners[id]; n.stage == serving && l.config.MayLead(id) && (best == nil || n.acked > best.acked) {
-			best = n
-		}
-	}
+	best := l.bestSuccessor()
 	if best == nil {
 		return out
 	}

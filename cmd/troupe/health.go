@@ -25,8 +25,11 @@ const healthLong = `Report the health of the whole ensemble, with its failure to
 member's state, lag and version.
 
   healthy       all members serve clients and keep up           exit status 0
-  degraded      a quorum serves clients, but not all members    exit status 3
+  degraded      a quorum serves, but some server is unhealthy   exit status 3
   unavailable   no quorum serves clients, or no server answers  exit status 1
+
+A voter counts as healthy only if it could vote after a restart, so a damaged,
+lost or hung disk makes the ensemble degraded.
 
 With --can-stop, the exit status is 0 if the ensemble keeps its quorum without
 that server, and 1 if not. With --wait, the command returns as soon as the

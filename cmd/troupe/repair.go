@@ -1,41 +1,46 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"text/tabwriter"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
+	"troupe/actors"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
+	rules "troupe/cluster/repair"
+	"troupe/cmd/troupe/daemon"
 	"troupe/persistence"
-	"troupe/persistence/metadata"
-	"troupe/persistence/unlocked"
 )
 
-const repairLong = `Repair a server's damaged data files. An ensemble member normally does that by
-itself; this command is for a standalone server, or a member that cannot.
+const repairLong = `Repair a server's damaged data files. A server normally does that by itself;
+this command is for one that cannot, or that has autoRepair.enabled=false.
 
-The command verifies all files, and changes nothing if they are intact. Otherwise:
+The command verifies all files, and changes nothing if they are intact. Otherwise
+it takes the first way that loses no write:
 
-- If every write can still be read, it rebuilds the files from them.
-- If not, it empties an ensemble member, which then copies the data from its
-  leader and does not vote until it has them.
-- On a standalone server, it says which writes are missing and changes nothing.
+- A server that is still serving rewrites its files from memory.
+- If every write can still be read, the files are rebuilt from them.
+- If the other servers are a healthy quorum that has the data, this server is
+  emptied. It copies the data from the leader, and does not vote until then.
 
-With --accept-data-loss, the server keeps only the writes before the damage.
-An ensemble member then votes as if it had lost nothing: use the flag there only
-if the intact servers cannot form a quorum.
+If there is no such way, the command changes nothing, and shows what each server
+can recover. With --accept-data-loss, this server then keeps the writes before
+the damage, and votes as if it had lost nothing. That is refused if another
+damaged server can recover more.
 
-The damaged files are kept in dataDir and dataLogDir as troupe.damaged-TIME until
-you remove them. The server has to be stopped, or waiting for its repair; a
-waiting server continues by itself. See 'troupe help reliability'.`
+The damaged files are kept in dataDir and dataLogDir. A server that waits for its
+repair continues by itself. See 'troupe help recovery'.`
 
 const repairExample = `  troupe repair zoo.cfg
   troupe repair --accept-data-loss zoo.cfg`
@@ -53,7 +58,11 @@ func newRepair() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return repairData(cfg, accept, cmd.OutOrStdout())
+			request := rules.Manual
+			if accept {
+				request = rules.AcceptDataLoss
+			}
+			return repairData(cmd.Context(), cfg, request, cmd.OutOrStdout())
 		},
 	}
 	c.bind(cmd)
@@ -61,106 +70,128 @@ func newRepair() *cobra.Command {
 	return cmd
 }
 
-func repairData(cfg *config.Config, accept bool, out io.Writer) error {
-	v, damage := recovery.Verify(cfg, true)
-	if damage == nil {
-		damage = v.LatentCorruption
+func repairData(ctx context.Context, cfg *config.Config, request rules.Request, out io.Writer) error {
+	v, found := recovery.Verify(cfg, true)
+	if found == nil {
+		found = v.LatentCorruption
 	}
+	if found != nil && !errors.Is(found, persistence.ErrDamaged) {
+		return found
+	}
+	_, running, err := datadir.LockHolder(cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	status := daemon.Status(cfg.DataDir).Code
+	// A running server may know of damage that the files do not show, such as a deleted directory.
+	reported := running && (status == reason.DiskLost.Code() || status == reason.LatentCorruption.Code())
 	switch {
-	case damage == nil && len(v.NotVerified) > 0:
+	case found != nil:
+		fmt.Fprintf(out, "Found: %s\n", repair.DescribeDamage(found))
+	case reported:
+	case len(v.NotVerified) > 0:
 		return fmt.Errorf("a server is writing to %s: stop it first", cfg.DataDir)
-	case damage == nil:
+	default:
 		fmt.Fprintln(out, "No damage was found, and nothing was changed.")
 		return nil
-	case !errors.Is(damage, persistence.ErrDamaged):
-		return damage
 	}
 	if err := persistence.CheckDataDirOwner(cfg.DataDir); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Found: %s\n", repair.DescribeDamage(damage))
-	s, err := persistence.PlanSalvage(cfg.DataDir, cfg.DataLogDir, recovery.VerifyCheckpoint)
-	if err != nil {
-		return err
-	}
-	empty := repair.HasPeers(cfg) && !accept && !s.NothingLost
-	if lostServerID(cfg) {
-		if empty, err = mustEmptyWithoutID(cfg, s, accept); err != nil {
+	if running && status != reason.DiskDamaged.Code() {
+		if accepted, err := rewriteFromMemory(ctx, cfg, out); accepted || err != nil {
 			return err
 		}
 	}
-	var dir, outcome string
-	switch {
-	case empty:
-		dir, err = persistence.Quarantine(cfg.DataDir, cfg.DataLogDir, persistence.QuarantineOptions{SelfManaged: cfg.Gather.Enabled(), Now: time.Now()})
-		outcome = "The server is empty now. It copies the data from its leader, and does not vote until it has them."
-	case s.NothingLost:
-		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.LastRecoveredZxid)
-	case accept:
-		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.LastRecoveredZxid, lostWrites(s))
-	default:
-		return fmt.Errorf("the data can be rebuilt only up to zxid %v, which would lose %s. Nothing was changed. To accept the loss, run '%s'; or restore a backup",
-			s.LastRecoveredZxid, lostWrites(s), repair.RepairCommand(cfg, repair.AcceptDataLossFlag))
+	if found == nil {
+		return errors.New("the running server does not respond to the request for a repair: see 'troupe status'")
 	}
+	return repairClosedFiles(ctx, cfg, found, request, out)
+}
+
+const (
+	// rewriteAcceptTimeout is how long a running server may take to notice the request for a rewrite.
+	rewriteAcceptTimeout = 10 * time.Second
+	// rewriteTimeout is how long the command waits for the rewrite.
+	rewriteTimeout = 10 * time.Minute
+)
+
+// rewriteFromMemory asks the running server to rewrite its files, and waits until it has. It reports whether the server
+// has accepted the request, which one that is not serving from its files does not.
+func rewriteFromMemory(ctx context.Context, cfg *config.Config, out io.Writer) (accepted bool, err error) {
+	request, err := persistence.RequestRewrite(cfg.DataDir, cfg.DataLogDir)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, request.Withdraw()) }()
+	for began := time.Now(); !request.Done(); {
+		switch status := daemon.Status(cfg.DataDir); {
+		case !request.Accepted() && (time.Since(began) > rewriteAcceptTimeout || status.Code == reason.DiskDamaged.Code()):
+			return false, nil
+		case time.Since(began) > rewriteAcceptTimeout && strings.Contains(status.Text, repair.RewriteFailedText),
+			time.Since(began) > rewriteTimeout, !pause(ctx):
+			return true, fmt.Errorf("the running server has not rewritten its files: %s", cmp.Or(status.Text, "see its log"))
+		}
+	}
+	fmt.Fprintln(out, "The running server has rewritten its files from memory. No write is lost.")
+	return true, nil
+}
+
+func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, request rules.Request, out io.Writer) error {
+	d, err := repair.Inspect(cfg, found)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s\nThe damaged files are kept in %s.\n", outcome, dir)
+	var peers repair.PeerClient
+	if repair.HasPeers(cfg) {
+		if peers, err = actors.NewPeerClient(cfg); err != nil {
+			return err
+		}
+		defer peers.Resolver().Close()
+	}
+	decision := d.Decide(ctx, peers, request)
+	if err := printSurvey(out, decision.Survey); err != nil {
+		return err
+	}
+	if decision.Action == rules.Wait {
+		return fmt.Errorf("%s. Nothing was changed", d.Explain(decision))
+	}
+	dir, err := d.Apply(decision, request)
+	if err != nil {
+		return err
+	}
+	switch {
+	case decision.Action == rules.CopyFromPeers:
+		fmt.Fprintln(out, "The server is empty now. It copies the data from its leader, and does not vote until it has them.")
+	case d.Local.Lossless:
+		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. No write is lost.\n", d.Local.RecoverableZxid)
+	default:
+		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. Lost: %s.\n", d.Local.RecoverableZxid, d.LostWrites())
+	}
+	fmt.Fprintf(out, "The damaged files are kept in %s.\n", dir)
+	if len(decision.Survey.IDs(rules.Unreachable)) > 0 {
+		fmt.Fprintln(out, "An unreachable server may have later writes. Start the one with the highest zxid first, or the ensemble continues without them.")
+	}
 	return nil
 }
 
-// lostServerID reports whether a self-managed server's membership file, which holds its server id, is damaged or missing.
-func lostServerID(cfg *config.Config) bool {
-	if !cfg.NeedsBootstrap() {
-		return false
+// printSurvey shows what each voter has or can recover, unless there is only one.
+func printSurvey(out io.Writer, s rules.Survey) error {
+	if len(s) < 2 {
+		return nil
 	}
-	_, err := metadata.MembershipOf(cfg.DataDir, nil)
-	return err != nil || persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir) != nil
-}
-
-// mustEmptyWithoutID reports whether the repair empties a server that has lost its id, instead of rebuilding its data.
-// Such a server can rejoin an ensemble only as an empty server. It returns an error if that could discard the only copy.
-func mustEmptyWithoutID(cfg *config.Config, s *persistence.SalvagePlan, accept bool) (bool, error) {
-	if s.LastRecoveredZxid == 0 {
-		return true, nil
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "\nSERVER\tDATA\tRECOVERABLE UP TO")
+	for _, h := range s {
+		switch {
+		case h.State == rules.Empty, h.State == rules.Unreachable:
+			fmt.Fprintf(w, "%d\t%s\t-\n", h.Server, h.State)
+		case h == s.Best():
+			fmt.Fprintf(w, "%d\t%s\t%v (best)\n", h.Server, h.State, h.Zxid)
+		default:
+			fmt.Fprintf(w, "%d\t%s\t%v\n", h.Server, h.State, h.Zxid)
+		}
 	}
-	const rejoin = "If other servers have the data, stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and start it: it joins as a new server"
-	standalone := *cfg
-	standalone.Gather.Names = nil
-	data, err := recovery.ReadOfflineData(cfg, unlocked.New().Options(), zerolog.Nop())
-	switch {
-	case errors.Is(err, persistence.ErrDamaged) && accept:
-		return false, nil
-	case errors.Is(err, persistence.ErrDamaged):
-		return false, fmt.Errorf("this server has lost its membership file, and its data are damaged too, so it may have the only copy. Nothing was changed. "+
-			"To rebuild the data up to zxid %v, run '%s'. %s", s.LastRecoveredZxid, repair.RepairCommand(cfg, repair.AcceptDataLossFlag), rejoin)
-	case err != nil:
-		return false, err
-	}
-	if err := recovery.CheckStandaloneData(&standalone); !recovery.IsEnsembleData(err) {
-		return false, err // without an error, the data belong to no other server, so this server bootstraps again with them
-	}
-	list, _ := data.Tree.Membership() // "" if the initial membership, which had several servers, has never changed
-	members, err := serverlist.Parse(list)
-	if err != nil {
-		return false, err
-	}
-	if len(members.Servers) != 1 && !accept {
-		return true, nil
-	}
-	return false, errors.New("this server has lost its membership file, so a repair would empty it, but it may have the only copy. Nothing was changed. " +
-		"To keep the data, stop all servers, run 'troupe export' with this zoo.cfg and --to DIR, and bootstrap a new ensemble with DIR as dataDir " +
-		"(see Repair without a quorum in 'troupe help reliability'). " + rejoin)
-}
-
-func lostWrites(s *persistence.SalvagePlan) string {
-	switch {
-	case s.LastLoggedZxid == s.LastRecoveredZxid:
-		return "any later writes, whose number is not known"
-	case s.LastLoggedZxid.Epoch() == s.LastRecoveredZxid.Epoch():
-		return fmt.Sprintf("the %d writes up to zxid %v", s.LastLoggedZxid-s.LastRecoveredZxid, s.LastLoggedZxid)
-	}
-	return fmt.Sprintf("the writes up to zxid %v", s.LastLoggedZxid)
+	fmt.Fprintln(w)
+	return w.Flush()
 }

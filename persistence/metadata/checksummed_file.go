@@ -131,8 +131,7 @@ func textSum(b []byte) string {
 	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b, ldb.Castagnoli))
 }
 
-// Write atomically and durably replaces the file's content.
-func (f File) Write(h Dir, text string) error {
+func (f File) write(h Dir, text string) error {
 	b := []byte(f.head() + "1\n" + text)
 	temp := filepath.Join(h.data, f.TempName())
 	err := h.files.WriteFile(temp, append(b, textSum(b)...))

@@ -28,6 +28,7 @@ type Export struct {
 	next           []byte // key of the next entry
 	number         uint32 // sequence number of the next chunk
 	done           bool
+	onError        func(error) // may be nil
 }
 
 // Export returns an Export of the snapshot as it is now. It may be called during a Commit.
@@ -41,11 +42,20 @@ func (s *Snapshot) Export() (*Export, error) {
 		return nil, diskerr.WrapRead(s.db.Dir, err)
 	}
 	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode}, clusterVersion: schema.ClusterVersionFirst, bytes: s.Size()}
+	e.onError = s.OnExportError
 	if err := e.readApplied(); err != nil {
 		release()
-		return nil, err
+		return nil, e.report(err)
 	}
 	return e, nil
+}
+
+// report passes a read error to Snapshot.OnExportError, and returns it.
+func (e *Export) report(err error) error {
+	if e.onError != nil {
+		e.onError(err)
+	}
+	return err
 }
 
 // readApplied reads the zxid from the LevelDB snapshot, because a later checkpoint may have been committed since.
@@ -93,7 +103,7 @@ func (e *Export) NextChunk(maxBytes int) (chunk []byte, done bool, err error) {
 	defer e.db.EndOp()
 	b, err := e.fill(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.clusterVersion, e.number), maxBytes)
 	if err != nil {
-		return nil, false, err
+		return nil, false, e.report(err)
 	}
 	sealChunk(b, e.done)
 	e.number++

@@ -22,6 +22,7 @@ type garbageCollector struct {
 	last                  weight        // live bytes and table bytes after the last compaction
 	running               chan struct{} // closed when the compaction in progress ends; nil: there is none
 	canceled              chan struct{} // closed by CancelCompactionWaits
+	cancel                sync.Once
 }
 
 type weight struct{ live, tables int64 }

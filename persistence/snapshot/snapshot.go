@@ -24,6 +24,8 @@ import (
 type Snapshot struct {
 	// OnCheckpoint, if not nil, is called after each checkpoint. Set it before the first one.
 	OnCheckpoint func(at wire.Zxid, took time.Duration)
+	// OnExportError, if not nil, is called when an Export cannot read the snapshot. Set it before the first Export.
+	OnExportError func(error)
 
 	db      *ldb.DB
 	batch   *leveldb.Batch
@@ -280,9 +282,9 @@ func (s *Snapshot) Size() int64 { return s.db.Disk.Size() }
 // failure before Commit does.
 func (s *Snapshot) Err() error { return s.db.WriteFailure() }
 
-// CancelCompactionWaits unblocks a Commit that waits for a compaction, now and later. Call it once before Close, which aborts the
+// CancelCompactionWaits unblocks a Commit that waits for a compaction, now and later. Call it before Close, which aborts the
 // compaction.
-func (s *Snapshot) CancelCompactionWaits() { close(s.garbage.canceled) }
+func (s *Snapshot) CancelCompactionWaits() { s.garbage.cancel.Do(func() { close(s.garbage.canceled) }) }
 
 // Close closes the snapshot. A Load in progress ends with ErrClosed; Close waits for that.
 func (s *Snapshot) Close() error {

@@ -50,6 +50,7 @@ type InitialState struct {
 	Integrity                   Integrity
 	ImportState                 importState
 	History                     peermsg.EpochHistory
+	Emptied                     bool // see Log.WasEmptied
 }
 
 // Create creates an empty log in dir.
@@ -58,6 +59,10 @@ func Create(dir string, o ldb.Options, begin InitialState) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(l.db.Commit(begin.batch()), l.Close())
+}
+
+func (begin InitialState) batch() *leveldb.Batch {
 	b := new(leveldb.Batch)
 	b.Put(keyLow, encodePosition(position{zxid: begin.SnapshotZxid}))
 	b.Put(keyCommitted, encodeZxid(begin.Committed))
@@ -71,5 +76,8 @@ func Create(dir string, o ldb.Options, begin InitialState) error {
 	if begin.History != nil {
 		b.Put(keyHistory, encodeHistory(begin.History))
 	}
-	return errors.Join(l.db.Commit(b), l.Close())
+	if begin.Emptied {
+		b.Put(keyEmptied, []byte{1})
+	}
+	return b
 }

@@ -44,6 +44,9 @@
 //	                   (log_history.go). Releases up to commit 2588b20 ignore it
 //	"madopted"         01 or 02 (create.go): the data were imported, and no
 //	                   epoch was entered since. An older version ignores it
+//	"mpair"            a random id that the snapshot has too. Releases before 0.3.0 ignore it
+//	"memptied"         01: a repair has discarded the server's data, so the server must
+//	                   not bootstrap an ensemble. Releases before 0.3.0 ignore it
 //
 // Records with zxids up to low are gone. The first record's prev and index
 // continue low, and those of each other record continue the one before. Zxids may

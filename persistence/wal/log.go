@@ -56,6 +56,9 @@ type Log struct {
 	history           peermsg.EpochHistory
 	integrity         Integrity
 	importState       importState
+	pairID            string
+	emptied           bool
+	containerAgeBase  int64
 }
 
 // extent is the range of records in the log.
@@ -201,6 +204,13 @@ func (l *Log) loadMeta() (err error) {
 	read(keyHistory, func(v []byte) (err error) { l.history, err = decodeHistory(v); return })
 	read(keyIntegrity, func(v []byte) (err error) { l.integrity, err = decodeIntegrity(v); return })
 	read(keyImported, func(v []byte) (err error) { l.importState, err = decodeImportState(v); return })
+	read(keyPairID, func(v []byte) error { l.pairID = string(v); return nil })
+	read(keyEmptied, func(v []byte) error { l.emptied = v != nil && l.integrity != LogIntact; return nil })
+	read(keySince, func(v []byte) error {
+		ms, err := ldb.DecodeUint(v, 8)
+		l.containerAgeBase = int64(ms)
+		return err
+	})
 	return err
 }
 

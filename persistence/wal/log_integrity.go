@@ -56,7 +56,13 @@ func (l *Log) EnterEpoch(e wire.Epoch, ensemble string) error {
 	if l.importState != notImported { // the leader has synchronized this server, so the imported data need no special treatment any more
 		l.batch.Delete(keyImported)
 	}
-	return l.commitMeta(func() { l.current, l.ensemble, l.integrity, l.importState = e, ensemble, LogIntact, notImported })
+	if l.emptied {
+		l.batch.Delete(keyEmptied)
+	}
+	return l.commitMeta(func() {
+		l.current, l.ensemble, l.integrity = e, ensemble, LogIntact
+		l.importState, l.emptied = notImported, false
+	})
 }
 
 // ResetEpochs makes an empty log forget its current epoch, history and cluster id, and marks it as not intact. The

@@ -1,9 +1,6 @@
 package wal
 
 import (
-	"encoding/binary"
-
-	"troupe/persistence/internal/ldb"
 	"troupe/wire"
 )
 
@@ -66,14 +63,10 @@ func (l *Log) SetClusterID(id string) error {
 func (l *Log) ContainerReapBaseTime(now int64) (since int64, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	v, err := l.db.Get(keySince)
-	if err != nil {
-		return 0, err
+	if 0 < l.containerAgeBase && l.containerAgeBase <= now {
+		return l.containerAgeBase, nil
 	}
-	if n, err := ldb.DecodeUint(v, 8); err != nil || 0 < n && int64(n) <= now {
-		return int64(n), err
-	}
-	return now, l.set(keySince, binary.BigEndian.AppendUint64(nil, uint64(now)), func() {})
+	return now, l.set(keySince, encodeMillis(now), func() { l.containerAgeBase = now })
 }
 
 // set durably writes one metadata key, and then calls the callback to update the corresponding field in memory.

@@ -16,10 +16,16 @@ var (
 	keyEnsemble  = ldb.MetaKey("ensembleId")
 	keyIntegrity = ldb.MetaKey("vouches")
 	keySince     = ldb.MetaKey("since")
+	keyPairID    = ldb.MetaKey("pair")
+	keyEmptied   = ldb.MetaKey("emptied")
 )
 
 func encodeZxid(z wire.Zxid) []byte {
 	return binary.BigEndian.AppendUint64(nil, uint64(z))
+}
+
+func encodeMillis(ms int64) []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(ms))
 }
 
 // The decoders below return zero for a nil value, which is that of a key that was never written.

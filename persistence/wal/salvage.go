@@ -18,6 +18,7 @@ import (
 
 	"troupe/persistence/internal/ldb"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -27,7 +28,6 @@ import (
 
 // salvagedData holds the records and metadata that could be read from a damaged log.
 type salvagedData struct {
-	keep               bool                 // whether to collect records, or only metadata
 	next               map[wire.Zxid]record // the readable records, by the zxid of their predecessor
 	metas              map[string]version
 	highest, committed wire.Zxid
@@ -40,8 +40,8 @@ type version struct {
 	value []byte
 }
 
-func newRemains(keep bool) *salvagedData {
-	return &salvagedData{keep: keep, next: make(map[wire.Zxid]record), metas: make(map[string]version)}
+func newSalvagedData() *salvagedData {
+	return &salvagedData{next: make(map[wire.Zxid]record), metas: make(map[string]version)}
 }
 
 func (r *salvagedData) meta(key []byte) []byte { return r.metas[string(key)].value }
@@ -60,7 +60,7 @@ func (r *salvagedData) Put(key, value []byte) {
 		return
 	}
 	r.highest, r.committed = max(r.highest, rec.zxid), max(r.committed, rec.committed)
-	if r.keep && rec.zxid > max(rec.prev, r.next[rec.prev].zxid) { // if two records have the same predecessor, the older one was truncated
+	if rec.zxid > max(rec.prev, r.next[rec.prev].zxid) { // if two records have the same predecessor, the older one was truncated
 		rec.data = bytes.Clone(rec.data)
 		r.next[rec.prev] = rec
 	}
@@ -140,45 +140,56 @@ func (r *salvagedData) chain(z wire.Zxid) (records []record, end wire.Zxid) {
 	return records, z
 }
 
-// ReadClusterIDAndCommitted returns the cluster id and the last known committed zxid of the damaged log in dir. w is the log's
-// watermark, or nil.
-func ReadClusterIDAndCommitted(dir string, w *Watermark) (ensemble string, committed wire.Zxid) {
-	if w != nil {
-		return w.ensemble(), w.Committed
-	}
-	r := newRemains(false)
-	r.readLog(dir)
-	committed, _ = decodeZxid(r.meta(keyCommitted)) // 0 if it is unreadable
-	return string(r.meta(keyEnsemble)), min(r.highest, max(committed, r.committed))
-}
-
 // SalvagePlan is the longest history that can be rebuilt from damaged files.
 type SalvagePlan struct {
 	CheckpointZxid    wire.Zxid // zxid of the snapshot that the history starts from; 0 for the empty tree
 	LastRecoveredZxid wire.Zxid
 	LastLoggedZxid    wire.Zxid // the last zxid that the server is known to have logged
 	NothingLost       bool      // the high-watermark file confirms that no write after LastRecoveredZxid was lost
+	CommittedZxid     wire.Zxid // the last zxid that the files show to be committed
+	WasEmpty          bool      // the log is known to have had no records
+	ForeignSnapshot   bool      // the snapshot belongs to another log, and is not used
 
 	begin   InitialState
 	records []record
 }
 
-// PlanSalvage reads the damaged log in dir, and changes nothing. The other arguments are the snapshot's zxid, whether
-// that snapshot is usable, and the log's high watermark, which may be nil.
-func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *SalvagePlan {
+// ClusterID returns the log's cluster id, or "" if it has none or that cannot be read.
+func (s *SalvagePlan) ClusterID() string { return s.begin.ClusterID }
+
+// History returns the part of the log's epoch history that can be read.
+func (s *SalvagePlan) History() peermsg.EpochHistory {
+	return s.begin.History.ValidUpToEpoch(max(s.begin.CurrentEpoch, s.LastLoggedZxid.Epoch()))
+}
+
+// SalvagedSnapshot describes the snapshot beside a damaged log.
+type SalvagedSnapshot struct {
+	Usable bool
+	Zxid   wire.Zxid
+	PairID string
+}
+
+// PlanSalvage reads the damaged log in dir, and changes nothing. w is the log's high watermark, which may be nil.
+func PlanSalvage(dir string, snapshot SalvagedSnapshot, w *Watermark) *SalvagePlan {
 	s := new(SalvagePlan)
-	r := newRemains(true)
+	r := newSalvagedData()
 	r.readLog(dir)
-	if s.records, s.LastRecoveredZxid = r.chain(0); usable {
-		if records, end := r.chain(checkpoint); end >= s.LastRecoveredZxid {
-			s.CheckpointZxid, s.records, s.LastRecoveredZxid = checkpoint, records, end
-		}
+	s.records, s.LastRecoveredZxid = r.chain(0)
+	pairID := string(r.meta(keyPairID))
+	s.ForeignSnapshot = pairID != "" && snapshot.PairID != "" && pairID != snapshot.PairID
+	if records, end := r.chain(snapshot.Zxid); snapshot.Usable && !s.ForeignSnapshot && end >= s.LastRecoveredZxid {
+		s.CheckpointZxid, s.records, s.LastRecoveredZxid = snapshot.Zxid, records, end
 	}
-	s.NothingLost = w != nil
+	// A watermark below the readable records has missed writes, as after a power loss, so it proves nothing about later ones.
+	s.NothingLost = w != nil && w.LastZxid == s.LastRecoveredZxid
+	hasWatermark := w != nil
 	w = cmp.Or(w, new(Watermark))
 	low, _ := decodePosition(r.meta(keyLow)) // in this function, an unreadable metadata value counts as missing
+	committed, _ := decodeZxid(r.meta(keyCommitted))
 	s.LastLoggedZxid = max(w.LastZxid, r.highest, low.zxid, s.LastRecoveredZxid)
 	s.NothingLost = s.NothingLost && s.LastRecoveredZxid == s.LastLoggedZxid
+	s.CommittedZxid = max(w.Committed, min(r.highest, max(committed, r.committed)))
+	s.WasEmpty = hasWatermark && s.LastLoggedZxid == 0 && s.CommittedZxid == 0
 
 	b := &s.begin
 	b.AcceptedEpoch, _ = decodeEpoch(r.meta(keyAccepted))
@@ -186,9 +197,13 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 	b.History, _ = decodeHistory(r.meta(keyHistory))
 	b.ImportState, _ = decodeImportState(r.meta(keyImported))
 	b.Integrity, _ = decodeIntegrity(r.meta(keyIntegrity))
-	b.SnapshotZxid, b.ClusterID = s.CheckpointZxid, cmp.Or(w.ensemble(), string(r.meta(keyEnsemble)))
+	b.SnapshotZxid, b.ClusterID = s.CheckpointZxid, cmp.Or(w.Cluster(), string(r.meta(keyEnsemble)))
 	b.CurrentEpoch = max(b.CurrentEpoch, w.CurrentEpoch)
 	b.AcceptedEpoch = max(b.AcceptedEpoch, w.AcceptedEpoch)
+	b.Emptied = r.meta(keyEmptied) != nil
+	if b.Integrity == IntegrityUnset && b.ClusterID == "" && b.AcceptedEpoch > b.CurrentEpoch {
+		b.Integrity = LogIncomplete // the server was being synchronized for the first time
+	}
 	if b.ImportState == notImported {
 		b.Committed = s.CheckpointZxid
 	}

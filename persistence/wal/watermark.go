@@ -77,7 +77,8 @@ func DecodeWatermark(b []byte) *Watermark {
 	return w
 }
 
-func (w *Watermark) ensemble() string { return string(bytes.TrimRight(w.ClusterID[:], "\x00")) }
+// Cluster returns the log's cluster id.
+func (w *Watermark) Cluster() string { return string(bytes.TrimRight(w.ClusterID[:], "\x00")) }
 
 // SupersededBy reports whether the watermark is obsolete, because the log's current manifest shows that a release
 // without watermarks has opened the log since.

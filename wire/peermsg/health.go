@@ -11,4 +11,13 @@ type Health struct {
 	Damaged          bool          `json:"damaged,omitempty"`  // the server has found corruption in its own files
 	LastZxidPerEpoch []wire.Zxid   `json:"ends,omitempty"`     // last zxid of each epoch in the server's log, newest first
 	Membership       string        `json:"servers,omitempty"`  // the active configuration, as in /zookeeper/config
+
+	// Releases before 0.3.0 do not send the following fields.
+	History EpochHistory `json:"history,omitempty"`
+	// LogIntact says that the log has all that the server has acknowledged, and LogLost that it may not. Neither is set
+	// while the log is closed.
+	LogIntact bool `json:"log_intact,omitempty"`
+	LogLost   bool `json:"log_lost,omitempty"`
+	// RecoverableZxid is set while the server waits for its repair: it could rebuild its data up to that zxid.
+	RecoverableZxid *wire.Zxid `json:"recoverable,omitempty"`
 }

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 const (
@@ -87,6 +88,9 @@ func (s *probeService) readiness() []check {
 	checks := []check{leader, current, {what: "dataDir", err: s.disks[0].check()}}
 	if len(s.disks) > 1 {
 		checks = append(checks, check{what: "dataLogDir", err: s.disks[1].check()})
+	}
+	if fault := f.Metrics.Disk.Fault(); fault == peermsg.DiskLost || fault == peermsg.DiskStalled {
+		checks = append(checks, check{what: "transaction log", err: f.Metrics.PeerWarnings.Get(metrics.DiskWarningKey)})
 	}
 	if full := memory.UsedPercent(); full >= memory.WarnPercent { // only a warning: clients must still be able to read and delete
 		checks = append(checks, check{what: "memory", warn: reason.MemoryPressure.New(full)})

@@ -40,6 +40,7 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 func (f *ServerInfo) healthView() health.View {
 	cfg := f.ActiveConfig()
 	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
+	v.OwnDiskFault, v.DiskFaults = f.Metrics.Disk.Fault(), f.Metrics.Disk.EnsembleFaults()
 	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, PinsClusterVersion: cfg.HoldVersion}
 	following := len(cfg.Follow) > 0 && f.Metrics.Role() == ModeObserver // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
 	if following {

@@ -2,8 +2,8 @@
 // atomically. After each, it lets the log trim the records up to the previous checkpoint. It blocks on the disk, and no
 // actor waits for it.
 //
-// \ttree --Save--> checkpoint --Saved--> tree
-// \tcheckpoint --Barrier, Trim--> txlog
+//	tree --Save--> checkpoint --Saved--> tree
+//	checkpoint --Barrier, Trim--> txlog
 package checkpoint
 
 import (
@@ -75,7 +75,7 @@ func (w *Writer) Receive(c actor.Context) {
 func (w *Writer) onSave(c actor.Context, m *Save) {
 	w.busy.Add(1)
 	defer w.busy.Done()
-	if err := w.disk.Commit(w.encode(m.Snapshot)); err != nil {
+	if err := w.disk.Commit(Encode(w.packer, m.Snapshot)); err != nil {
 		panic(fmt.Errorf("cannot write the checkpoint at zxid %v: %w", m.Snapshot.Zxid, err))
 	}
 	// The log keeps the records between the last two checkpoints, so that a slightly lagging learner can catch up
@@ -85,22 +85,23 @@ func (w *Writer) onSave(c actor.Context, m *Save) {
 	c.Send(m.ReplyTo, &Saved{m.Snapshot.Zxid})
 }
 
-func (w *Writer) encode(s *znode.Snapshot) *snapshot.Checkpoint {
-	out := &snapshot.Checkpoint{Zxid: s.Zxid, Digest: s.Digest, ClusterVersion: s.ClusterVersion, LiveBytes: s.LiveBytes, Nodes: w.nodes(s.Nodes),
+// Encode returns the stored form of captured changes. The result uses packer until it is committed.
+func Encode(packer *schema.Packer, s *znode.Snapshot) *snapshot.Checkpoint {
+	out := &snapshot.Checkpoint{Zxid: s.Zxid, Digest: s.Digest, ClusterVersion: s.ClusterVersion, LiveBytes: s.LiveBytes, Nodes: encodeNodes(packer, s.Nodes),
 		Sessions: make([]snapshot.SessionValue, 0, len(s.Sessions))}
 	for id, ses := range s.Sessions {
 		v := snapshot.SessionValue{ID: int64(id)}
 		if ses != nil {
-			v.Value = w.packer.PackSession(nil, ses)
+			v.Value = packer.PackSession(nil, ses)
 		}
 		out.Sessions = append(out.Sessions, v)
 	}
 	return out
 }
 
-// nodes returns an iterator that encodes the znodes lazily into one reused buffer, so that only one encoded znode is in
+// encodeNodes returns an iterator that encodes the znodes lazily into one reused buffer, so that only one encoded znode is in
 // memory at a time.
-func (w *Writer) nodes(all iter.Seq2[string, *schema.Znode]) iter.Seq2[string, []byte] {
+func encodeNodes(packer *schema.Packer, all iter.Seq2[string, *schema.Znode]) iter.Seq2[string, []byte] {
 	if all == nil {
 		return nil
 	}
@@ -113,7 +114,8 @@ func (w *Writer) nodes(all iter.Seq2[string, *schema.Znode]) iter.Seq2[string, [
 				}
 				continue
 			}
-			if value = w.packer.PackZnode(value[:0], z); !yield(path, value) {
+			value = packer.PackZnode(value[:0], z)
+			if !yield(path, value) {
 				return
 			}
 		}

@@ -21,7 +21,7 @@ func (t *Tree) onSave(c actor.Context) {
 		return
 	}
 	t.checkpointWaiters = append(t.checkpointWaiters, waiter{t.sender, now})
-	if !t.saving {
+	if !t.saving && !t.copy.active {
 		t.save(c)
 	}
 }
@@ -33,7 +33,7 @@ func (t *Tree) onSaved(c actor.Context, at wire.Zxid) {
 		c.Send(t.checkpointWaiters[0].pid, &CheckpointSaved{at})
 		t.checkpointWaiters = t.checkpointWaiters[1:]
 	}
-	if len(t.checkpointWaiters) > 0 {
+	if len(t.checkpointWaiters) > 0 && !t.copy.active {
 		t.save(c)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -49,6 +50,15 @@ type (
 	// SaveCheckpoint requests a checkpoint of everything applied so far. Sent by the server; answered by
 	// CheckpointSaved once it is on disk.
 	SaveCheckpoint struct{}
+	// CopyNodes asks for the next part of a copy of the whole tree, and suspends checkpoints until EndCopy. Sent by the
+	// repairer; answered by znode.CopyPart.
+	CopyNodes struct{ From znode.CopyCursor }
+	// CaptureChanges asks for what has changed since the copy began, or since the last CaptureChanges. Sent by the
+	// repairer; answered by znode.Snapshot.
+	CaptureChanges struct{}
+	// EndCopy resumes checkpoints. Stored says that they now update the snapshot that was written from the copy. Sent
+	// by the repairer; not answered.
+	EndCopy struct{ Stored bool }
 	// GetStats requests the statistics for four-letter words; answered by TreeStats. With IncludeLists it is routed
 	// through the leader or follower, which adds the sessions' expiry times in Unix milliseconds: SessionExpiry for
 	// global sessions (leader only), and LocalSessionExpiry for local ones.

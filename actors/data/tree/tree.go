@@ -63,6 +63,7 @@ type Tree struct {
 	fanOut            supervise.Broadcast
 	largest           largest
 	sizeWarnings      map[sizeWarning]time.Time // when each warning was logged
+	copy              copyState
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -178,6 +179,12 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 		t.respond(c, t.FindSession(m))
 	case *SaveCheckpoint:
 		t.onSave(c)
+	case *CopyNodes:
+		t.onCopyNodes(c, m)
+	case *CaptureChanges:
+		t.onCaptureChanges(c)
+	case *EndCopy:
+		t.onEndCopy(c, m)
 	case *checkpoint.Saved:
 		t.saving = false
 		t.onSaved(c, m.Zxid)
@@ -231,7 +238,7 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 	if t.o.OnApplied != nil {
 		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}
-	if !t.saving && !t.InProgress() && t.checkpointDue() {
+	if !t.saving && !t.copy.active && !t.InProgress() && t.checkpointDue() {
 		t.save(c)
 	}
 }
@@ -243,11 +250,14 @@ func (t *Tree) checkpointDue() bool {
 }
 
 func (t *Tree) takeSlice(c actor.Context) {
-	if s := t.o.Tree.ContinueSnapshot(sliceNodes); s != nil {
+	switch s := t.o.Tree.ContinueSnapshot(sliceNodes); {
+	case s == nil:
+		c.Send(c.Self(), &captureChunk{})
+	case t.copy.capturing:
+		t.onChangesCaptured(c, s)
+	default:
 		c.Send(t.o.CheckpointWriter, &checkpoint.Save{Snapshot: s, ReplyTo: c.Self()})
-		return
 	}
-	c.Send(c.Self(), &captureChunk{})
 }
 
 func (t *Tree) onDescribe(c actor.Context, m *GetStats) {

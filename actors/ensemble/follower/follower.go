@@ -33,6 +33,9 @@ type Options struct {
 	SampleMemory    func() zab.MemoryUsage // samples this server's memory pressure
 	// OnProgress is called with nil at startup, and then with each replication progress report from the leader.
 	OnProgress func([]peermsg.LearnerProgress)
+	// DiskFault returns the fault of this server's disk, and OnDiskFaults gets those in the leader's report. Both may be nil.
+	DiskFault    func() peermsg.DiskFault
+	OnDiskFaults func([]peermsg.ServerDiskFault)
 }
 
 // Follower is the actor that drives the zab.Follower state machine, from one election to the next.
@@ -194,6 +197,9 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.SendDigest:
 		c.Request(f.o.Tree, &tree.GetDigest{Zxid: x.Zxid})
 	case zab.ProgressReport:
+		if f.o.OnDiskFaults != nil {
+			f.o.OnDiskFaults(x.DiskFaults)
+		}
 		f.o.OnProgress(x.Learners)
 	case zab.PauseClients:
 		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
@@ -219,6 +225,9 @@ func (f *Follower) onTick(c actor.Context) {
 	f.tickLater(c)
 	f.step(c, zab.Tick{Now: f.now()})
 	f.step(c, f.o.SampleMemory())
+	if f.o.DiskFault != nil {
+		f.step(c, zab.DiskFault{Fault: f.o.DiskFault()})
+	}
 	if t := f.clients.TakeTouchedSessions(); t != nil {
 		f.send(c, t)
 	}

@@ -44,6 +44,7 @@ type Options struct {
 	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
 	OnStats                func(zab.LeaderStats)      // called at each tick, for metrics
 	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure
+	DiskFault              func() peermsg.DiskFault   // returns the fault of this server's disk; may be nil
 	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
 }
 
@@ -180,7 +181,7 @@ func (l *Leader) receiveStepDown(c actor.Context) {
 func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 	if m.Err != nil {
 		l.o.Logger.Error().Str("code", "wal_read_failed").Err(m.Err).Int64("server", int64(m.Peer)).
-			Msg("the leader cannot read its WAL, so it sends lagging followers a full snapshot instead. To repair the WAL, wait until all followers are in sync, then stop this server, empty its data directory and start it again")
+			Msg("the leader cannot read its WAL, so it sends lagging followers a full snapshot instead")
 	}
 	l.step(c, zab.LogRead{Peer: m.Peer, JoinID: m.JoinID, Entries: m.Entries, Trimmed: m.Trimmed})
 }
@@ -191,6 +192,7 @@ func (l *Leader) onStarted(c actor.Context) {
 	// Sample this server's memory before starting. Followers have not reported theirs yet, and the first proposals
 	// already need the memory flags.
 	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
+	l.reportDiskFault(c)
 	l.step(c, zab.Start{Now: l.now()})
 }
 
@@ -315,6 +317,7 @@ func (l *Leader) onTick(c actor.Context) {
 	l.after(c, l.tickInterval, tick{})
 	l.watchMemory(c)
 	l.writes.Tick(l.now())
+	l.reportDiskFault(c)
 	l.step(c, zab.Tick{Now: l.now()})
 	l.runAutopilot(c)
 	l.o.OnStats(l.zab.Stats())

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/zab"
+	"troupe/persistence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -129,6 +131,15 @@ func (l *Leader) onExported(c actor.Context, m *exported) {
 		l.o.Logger.Error().Str("code", "snapshot_send_failed").Err(m.err).Int64("server", int64(m.peer)).Msg("cannot send a snapshot")
 		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinAttemptID: m.join, Reason: fmt.Sprintf("the follower's snapshot could not be sent: %v", m.err)})
 		l.step(c, zab.PeerDisconnected{Peer: m.peer})
+	}
+	if errors.Is(m.err, persistence.ErrDamaged) {
+		l.step(c, zab.SnapshotUnreadable{})
+	}
+}
+
+func (l *Leader) reportDiskFault(c actor.Context) {
+	if l.o.DiskFault != nil {
+		l.step(c, zab.DiskFault{Fault: l.o.DiskFault()})
 	}
 }
 

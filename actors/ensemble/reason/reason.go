@@ -133,8 +133,11 @@ const (
 	StartAsFollower
 	// DiskDamaged says that this server's files are damaged. The arguments are the damage, and why the repair waits.
 	DiskDamaged
-	// LatentCorruption warns that the background scrub has found corrupt files. This server still serves clients from
-	// memory. The format argument describes the corruption.
+	// DiskLost says that the running server's data directory or log is gone. The arguments are what is gone, and what
+	// brings it back.
+	DiskLost
+	// LatentCorruption warns of corrupt files. This server still serves clients from memory. The arguments are the
+	// corruption, and how it is repaired.
 	LatentCorruption
 	kinds
 )
@@ -233,12 +236,12 @@ var table = [kinds]entry{
 			"or are copies that should not run, stop them and restart this server. If only an observer has the newer membership, see A " +
 			"majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
-	StartAsFollower: {"join_only", "this server has no data and is configured to start as a follower, so it does not bootstrap an ensemble",
-		"add it to the running ensemble. To bootstrap a new ensemble instead, remove startAsFollower (start_as_follower) on one server"},
-	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and will repair itself once the other servers confirm that they form a healthy quorum without it: %v",
-		"see Automatic repair in 'troupe help reliability'"},
-	LatentCorruption: {"latent_damage", "the background scrub has found damaged files, and this server keeps serving from memory: %v",
-		"do not restart it; see Background scrub in 'troupe help reliability'"},
+	StartAsFollower: {"join_only", "this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower or a repair has emptied it",
+		"start the servers that have the data, or add it to the running ensemble. To bootstrap a new ensemble instead, " +
+			"remove startAsFollower (start_as_follower) on one server or, after a repair, set trustEmptyServers=true for one start"},
+	DiskDamaged:      {"disk_damaged", "this server has damaged data (%v), and cannot repair itself yet: %v", "see Repair a damaged server in 'troupe help recovery'"},
+	DiskLost:         {"disk_lost", "%v, so this server acknowledges no writes: %v", "do not restart it until then"},
+	LatentCorruption: {"latent_damage", "this server has damaged files (%v), and keeps serving from memory: %v", "do not restart it before they are repaired"},
 }
 
 // Format returns the reason's sentence with args filled in.

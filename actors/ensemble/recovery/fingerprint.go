@@ -9,16 +9,16 @@ import (
 // ComputeFingerprint stores the last zxid and the hashes of the first and last record in r.Fingerprint, if the server has only
 // ever run standalone. Servers compare these to find out whether their standalone logs are the same.
 func (r *Data) ComputeFingerprint() (err error) {
-	if LogEnd(r.Log) == 0 || r.Log.ClusterID() != "" || r.Imported {
+	if LogEnd(r.Log()) == 0 || r.Log().ClusterID() != "" || r.Imported {
 		return nil
 	}
 	f := &r.Fingerprint
-	f.Zxid = LogEnd(r.Log)
+	f.Zxid = LogEnd(r.Log())
 	hash := func(z wire.Zxid) (uint64, error) {
-		if z <= r.Log.TrimmedZxid() {
+		if z <= r.Log().TrimmedZxid() {
 			return 0, nil
 		}
-		entries, err := r.Log.Read(z, 1)
+		entries, err := r.Log().Read(z, 1)
 		if err != nil || len(entries) == 0 {
 			return 0, err
 		}

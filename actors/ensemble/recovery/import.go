@@ -25,12 +25,12 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, log zerolog.Logger)
 	if tree == nil {
 		return Open(cfg, o, log)
 	}
-	state, txlog, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, o)
+	store, _, err := persistence.OpenStore(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, err
 	}
-	r := &Data{Files: Files{txlog, state}, Tree: tree, CheckpointZxid: tree.AppliedZxid(), Imported: true, ImportedZxid: tree.AppliedZxid()}
-	if r.ContainerAgeBase, err = txlog.ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
+	r := &Data{Store: store, Tree: tree, CheckpointZxid: tree.AppliedZxid(), Imported: true, ImportedZxid: tree.AppliedZxid()}
+	if r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if err := r.checkImported(tree); err != nil {
@@ -41,8 +41,8 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, log zerolog.Logger)
 
 // checkImported verifies that an imported tree matches the checkpoint that was written from it.
 func (r *Data) checkImported(tree *znode.Tree) error {
-	zxid, digest := r.Snapshot.ZxidAndDigest()
-	err := r.Log.CheckSnapshotZxid(zxid)
+	zxid, digest := r.Snapshot().ZxidAndDigest()
+	err := r.Log().CheckSnapshotZxid(zxid)
 	if err == nil && (zxid != tree.AppliedZxid() || digest != tree.Digest()) {
 		err = fmt.Errorf("%w: the stored snapshot is at zxid %v with digest %x, but the imported tree is at zxid %v with digest %x", persistence.ErrDamaged,
 			zxid, digest, tree.AppliedZxid(), tree.Digest())

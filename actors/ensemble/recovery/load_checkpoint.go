@@ -64,11 +64,11 @@ func pipeline[T any](read func(hand func(item T, bytes int) error) error, use fu
 	return unread
 }
 
-// load loads the checkpoint's nodes and sessions into a tree.
-func load(state *snapshot.Snapshot) (*znode.Loader, error) {
+// load loads the checkpoint's nodes and sessions into a tree, and finds its newest write.
+func load(state *snapshot.Snapshot, newest *lastWrite) (*znode.Loader, error) {
 	l := znode.NewLoader()
 	sessions := make(map[wire.SessionID]schema.Session)
-	if err := loadNodes(state, l, sessions); err != nil {
+	if err := loadNodes(state, l, sessions, newest); err != nil {
 		return nil, err
 	}
 	for id, s := range sessions {

@@ -45,7 +45,7 @@ type chunkChannels struct {
 }
 
 // loadNodes loads all nodes into the tree, and the sessions into a map.
-func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.SessionID]schema.Session) error {
+func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.SessionID]schema.Session, newest *lastWrite) error {
 	workers := runtime.GOMAXPROCS(0)
 	most := 2*workers + batchesAhead
 	p := &chunkChannels{unchecked: make(chan *chunk, most), read: make(chan *chunk, most), spare: make(chan *chunk, most), stop: make(chan struct{})}
@@ -69,6 +69,9 @@ func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.Sess
 	for chunk := range p.read {
 		if <-chunk.checked; chunk.err != nil {
 			return chunk.err
+		}
+		for i := range chunk.nodes {
+			newest.observe(chunk.nodes[i].path, &chunk.nodes[i].z)
 		}
 		if err := chunk.insert(l); err != nil {
 			return err

@@ -1,12 +1,12 @@
 package recovery
 
 import (
-	"errors"
 	"sync/atomic"
 
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -14,28 +14,27 @@ import (
 // a returning learner needs no snapshot, if less than this was written since its last record.
 const minRetainedLogBytes = 128 << 20
 
-// RetainingLog is a log that is never trimmed to less than minRetainedLogBytes.
+// RetainingLog is a store's active log, as the log actor uses it. It is never trimmed to less than minRetainedLogBytes.
 type RetainingLog struct {
-	*wal.Log
-	checkpointed atomic.Bool   // there is a checkpoint
-	covered      atomic.Uint64 // the zxid up to which a checkpoint covers the log
+	*persistence.Store
+	checkpointed atomic.Bool // there is a checkpoint
 }
 
+// NewRetainingLog returns the log of recovered data.
 func NewRetainingLog(m *Data) *RetainingLog {
-	l := &RetainingLog{Log: m.Log}
+	l := &RetainingLog{Store: m.Store}
 	l.checkpointed.Store(m.CheckpointZxid > 0)
-	l.covered.Store(uint64(m.CheckpointZxid))
 	return l
 }
 
 // Trim implements txlog.Disk.
 func (l *RetainingLog) Trim(below wire.Zxid) error {
-	l.covered.Store(max(l.covered.Load(), uint64(below-1)))
 	l.checkpointed.Store(true)
-	if below = min(below, l.TrimLimit(minRetainedLogBytes)); below == 0 {
+	below = min(below, l.Log().TrimLimit(minRetainedLogBytes))
+	if below == 0 {
 		return nil
 	}
-	return l.Log.Trim(below)
+	return l.Store.Trim(below)
 }
 
 // ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
@@ -44,17 +43,52 @@ func (l *RetainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry
 	if from <= 1 && l.checkpointed.Load() {
 		return nil, persistence.ErrLogTrimmed
 	}
-	entries, err := l.Log.Read(from, maxBytes)
-	if errors.Is(err, persistence.ErrDamaged) && uint64(from) <= l.covered.Load() {
-		// The log is corrupt. Report it as trimmed so that the learner gets a snapshot, because the quorum may need
-		// that learner before this server can be repaired.
-		return nil, persistence.ErrLogTrimmed
-	}
-	return entries, err
+	return readActive(l.Store, func(log *wal.Log) ([]schema.Entry, error) { return log.Read(from, maxBytes) })
 }
 
-// End implements txlog.Disk.
-func (l *RetainingLog) End() wire.Zxid { return LogEnd(l.Log) }
+// LastZxidPerEpoch implements txlog.Disk.
+func (l *RetainingLog) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
+	return readActive(l.Store, func(log *wal.Log) ([]wire.Zxid, error) { return log.LastZxidPerEpoch(above) })
+}
+
+// readActive reads the active log, again if it is replaced meanwhile, and reports any damage that it finds.
+func readActive[T any](s *persistence.Store, read func(*wal.Log) (T, error)) (T, error) {
+	for {
+		log := s.Log()
+		result, err := read(log)
+		if s.Log() == log {
+			s.ReportDamage(err)
+			return result, err
+		}
+	}
+}
+
+// The remaining methods of txlog.Disk pass the call on to the active log.
+
+func (l *RetainingLog) SetAcceptedEpoch(e wire.Epoch) error {
+	return l.UpdateLog(func(log *wal.Log) error { return log.SetAcceptedEpoch(e) })
+}
+
+func (l *RetainingLog) SetCurrentEpoch(e wire.Epoch) error {
+	return l.UpdateLog(func(log *wal.Log) error { return log.SetCurrentEpoch(e) })
+}
+
+func (l *RetainingLog) EnterEpoch(e wire.Epoch, clusterID string) error {
+	return l.UpdateLog(func(log *wal.Log) error { return log.EnterEpoch(e, clusterID) })
+}
+
+func (l *RetainingLog) SetEpochHistory(h peermsg.EpochHistory) error {
+	return l.UpdateLog(func(log *wal.Log) error { return log.SetEpochHistory(h) })
+}
+
+func (l *RetainingLog) ResetEpochs() error                        { return l.UpdateLog((*wal.Log).ResetEpochs) }
+func (l *RetainingLog) EpochHistory() peermsg.EpochHistory        { return l.Log().EpochHistory() }
+func (l *RetainingLog) Epochs() (accepted, current wire.Epoch)    { return l.Log().Epochs() }
+func (l *RetainingLog) ClusterID() string                         { return l.Log().ClusterID() }
+func (l *RetainingLog) IsIntact() bool                            { return l.Log().IsIntact() }
+func (l *RetainingLog) ImportStatus() (imported, unverified bool) { return l.Log().ImportStatus() }
+func (l *RetainingLog) TrimmedZxid() wire.Zxid                    { return l.Log().TrimmedZxid() }
+func (l *RetainingLog) End() wire.Zxid                            { return LogEnd(l.Log()) }
 
 // LogEnd returns the zxid of the last record that was logged, even if that record has been trimmed.
 func LogEnd(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }

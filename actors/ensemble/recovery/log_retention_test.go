@@ -26,14 +26,14 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 			t.Errorf("got %d records after zxid %s and error %v, want %d records, or ErrLogTrimmed for 0", len(es), from, err, n)
 		}
 	}
-	p := NewRetainingLog(&Data{Files: Files{Log: l}})
+	p := NewRetainingLog(&Data{Store: persistence.StoreOf(nil, l)})
 	reads(p, 1, 3)
 	if err := p.Trim(1); err != nil { // simulates the first checkpoint
 		t.Fatal(err)
 	}
 	reads(p, 1, 0)
 	reads(p, 2, 2)
-	reads(NewRetainingLog(&Data{Files: Files{Log: l}, CheckpointZxid: 2}), 1, 0)
+	reads(NewRetainingLog(&Data{Store: persistence.StoreOf(nil, l), CheckpointZxid: 2}), 1, 0)
 }
 
 // TestRetainingLog_AlwaysKeepsTheLatestRecords: however often checkpoints are written, a backup finds the records that it
@@ -46,7 +46,7 @@ func TestRetainingLog_AlwaysKeepsTheLatestRecords(t *testing.T) {
 	defer l.Close()
 	const recordBytes = 1 << 20
 	const keep, most = minRetainedLogBytes / recordBytes, 2 * minRetainedLogBytes / recordBytes
-	p, data := NewRetainingLog(&Data{Files: Files{Log: l}}), make([]byte, recordBytes)
+	p, data := NewRetainingLog(&Data{Store: persistence.StoreOf(nil, l)}), make([]byte, recordBytes)
 	for z := wire.Zxid(1); z <= most; z++ {
 		if err := errors.Join(l.Append([]schema.Entry{{Zxid: z, Data: data}}, z), p.Trim(z)); err != nil {
 			t.Fatal(err)

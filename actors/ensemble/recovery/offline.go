@@ -45,12 +45,12 @@ func ReadOfflineData(cfg *config.Config, o persistence.Options, log zerolog.Logg
 		}
 	}
 	s := &OfflineData{Tree: r.Tree}
-	s.AcceptedEpoch, s.CurrentEpoch = r.Log.Epochs()
+	s.AcceptedEpoch, s.CurrentEpoch = r.Log().Epochs()
 	s.ClusterIDs, err = metadata.RetiredClusterIDs(cfg.DataDir, o.Files)
-	if id := r.Log.ClusterID(); id != "" {
+	if id := r.Log().ClusterID(); id != "" {
 		s.ClusterIDs = append(s.ClusterIDs, id)
 	}
-	if imported, _ := r.Log.ImportStatus(); err == nil && imported && LogEnd(r.Log) == info.ImportedZxid {
+	if imported, _ := r.Log().ImportStatus(); err == nil && imported && LogEnd(r.Log()) == info.ImportedZxid {
 		s.UnservedRestore, err = metadata.LoadRestoreRecord(cfg.DataDir, o.Files)
 	}
 	return s, errors.Join(err, r.Close())

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -12,22 +13,14 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/persistence"
-	"troupe/persistence/snapshot"
-	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
-// Files are the WAL and snapshot files that are open between two restarts of the replica.
-type Files struct {
-	Log      *wal.Log
-	Snapshot *snapshot.Snapshot
-}
-
 // Data is a server's state, rebuilt from disk.
 type Data struct {
-	Files
+	*persistence.Store // the open snapshot and log
 	Tree               *znode.Tree
 	CheckpointZxid     wire.Zxid              // the last record in the checkpoint
 	Replayed           int                    // number of records replayed after the checkpoint
@@ -41,24 +34,26 @@ type Data struct {
 	Fingerprint        peermsg.LogFingerprint // identifies the log if only a standalone server has written it
 	StaticQuorum       quorum.Config          // the quorum rule under a static membership, including former voters
 	QuorumRules        []string               // the quorum rules that this server has used and persisted
+
+	lastWrite lastWrite // the newest write in the checkpoint
 }
 
 // Open opens the files, and rebuilds the tree from the checkpoint and the records after
 // it that are known to be committed. Later records are kept until a leader commits them.
 func Open(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*Data, error) {
 	started := time.Now()
-	state, txlog, found, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, o)
+	store, found, err := persistence.OpenStore(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, err
 	}
-	r := &Data{Files: Files{txlog, state}, IncompleteCopyZxid: found.OriginalLastZxid}
+	r := &Data{Store: store, IncompleteCopyZxid: found.OriginalLastZxid}
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	taken, _ := txlog.ImportStatus()
+	taken, _ := r.Log().ImportStatus()
 	r.Imported, r.ImportedZxid = taken || info.ImportedZxid != 0, info.ImportedZxid
-	if r.ContainerAgeBase, err = txlog.ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
+	if r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if r.Replayed, err = r.loadAndReplay(); err != nil {
@@ -70,7 +65,7 @@ func Open(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*Data,
 	}
 	r.Imported = r.Imported || r.ImportedZxid != 0
 	r.Took = time.Since(started)
-	warnOfCopy(found, LogEnd(txlog), log)
+	warnOfCopy(found, LogEnd(r.Log()), log)
 	e := log.Info().Str("code", "recovered")
 	if found.DroppedBytes > 0 {
 		e = log.Warn().Str("code", "wal_tail_dropped").Stringer("tail", found.Tail).Int64("dropped_bytes", found.DroppedBytes)
@@ -81,16 +76,16 @@ func Open(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*Data,
 	return r, nil
 }
 
-// Close closes the files.
-func (d *Files) Close() error { return errors.Join(d.Log.Close(), d.Snapshot.Close()) }
-
 // loadAndReplay loads the checkpoint and replays the log.
 func (r *Data) loadAndReplay() (replayed int, err error) {
-	zxid, _ := r.Snapshot.ZxidAndDigest()
-	if err := r.Log.CheckSnapshotZxid(zxid); err != nil {
+	zxid, _ := r.Snapshot().ZxidAndDigest()
+	if err := cmp.Or(r.checkPairID(), r.Log().CheckSnapshotZxid(zxid)); err != nil {
 		return 0, err
 	}
 	if err := r.loadCheckpoint(); err != nil {
+		return 0, err
+	}
+	if err := r.checkLastWrite(); err != nil {
 		return 0, err
 	}
 	started := time.Now()
@@ -101,7 +96,7 @@ func (r *Data) loadAndReplay() (replayed int, err error) {
 // replay applies the records after the checkpoint, and collects those that are not known to be committed.
 func (r *Data) replay() (n int, err error) {
 	var events []znode.Event
-	committed := r.Log.CommittedZxid()
+	committed := r.Log().CommittedZxid()
 	err = pipeline(r.read, func(e *decodedEntry) error {
 		if e.Zxid > committed {
 			r.Uncommitted = append(r.Uncommitted, &zab.Batch{Records: []schema.Record{*e.record}, Entries: []schema.Entry{e.Entry}})
@@ -123,8 +118,8 @@ type decodedEntry struct {
 
 // read reads and decodes the records after the checkpoint.
 func (r *Data) read(hand func(decodedEntry, int) error) error {
-	committed := r.Log.CommittedZxid()
-	return r.Log.Scan(r.CheckpointZxid+1, func(e schema.Entry) error {
+	committed := r.Log().CommittedZxid()
+	return r.Log().Scan(r.CheckpointZxid+1, func(e schema.Entry) error {
 		rec, err := DecodeRecord(e)
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ func (r *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error 
 	if len(next) > 0 {
 		last = next[len(next)-1]
 	}
-	stored := node.StoredIdentity{ClusterID: r.Log.ClusterID(), Members: last.QuorumConfig().AllServers()}
+	stored := node.StoredIdentity{ClusterID: r.Log().ClusterID(), Members: last.QuorumConfig().AllServers()}
 	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -72,13 +73,13 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	if err != nil {
 		return v, err
 	}
-	v.LastZxid, v.IncompleteCopyZxid = LogEnd(r.Log), r.IncompleteCopyZxid
-	_, err = r.Log.LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
+	v.LastZxid, v.IncompleteCopyZxid = LogEnd(r.Log()), r.IncompleteCopyZxid
+	_, err = r.Log().LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil && cfg.Ensemble() {
 		err = r.ComputeFingerprint()
 	}
 	if err == nil && full {
-		v.LatentCorruption = r.Log.Scan(0, func(schema.Entry) error { return nil })
+		v.LatentCorruption = r.Log().Scan(0, func(schema.Entry) error { return nil })
 	}
 	if err = errors.Join(err, r.Close()); err == nil && cfg.NeedsBootstrap() {
 		if err := checkNonMember(cfg, o); errors.Is(err, persistence.ErrDamaged) {
@@ -90,11 +91,11 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 
 // recoverWithoutTree is Open for data whose tree may not fit into memory.
 func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Logger) (*Data, error) {
-	state, log, found, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, o)
+	store, found, err := persistence.OpenStore(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, err
 	}
-	r := &Data{Files: Files{log, state}, IncompleteCopyZxid: found.OriginalLastZxid}
+	r := &Data{Store: store, IncompleteCopyZxid: found.OriginalLastZxid}
 	if err := r.verifyChecksums(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -104,36 +105,39 @@ func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Log
 // verifyChecksums reads the same checkpoint and log records as recovery, which verifies their checksums, but does not
 // build a tree.
 func (r *Data) verifyChecksums() error {
-	r.CheckpointZxid, _ = r.Snapshot.ZxidAndDigest()
-	if err := r.Log.CheckSnapshotZxid(r.CheckpointZxid); err != nil {
+	r.CheckpointZxid, _ = r.Snapshot().ZxidAndDigest()
+	if err := cmp.Or(r.checkPairID(), r.Log().CheckSnapshotZxid(r.CheckpointZxid)); err != nil {
 		return err
 	}
-	if err := r.Snapshot.LoadZeroCopy(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
+	if err := r.Snapshot().LoadZeroCopy(func(_, _ []byte) error { return nil }, func(int64, []byte) error { return nil }); err != nil {
 		return err
 	}
 	return r.read(func(decodedEntry, int) error { return nil })
 }
 
-// VerifyCheckpoint loads the checkpoint in a directory, compares its digest, and returns its zxid. It changes nothing.
-func VerifyCheckpoint(dir string) (wire.Zxid, error) {
+// VerifyCheckpoint loads the checkpoint in a directory, compares its digest, and returns its zxid and its pair id. It
+// changes nothing.
+func VerifyCheckpoint(dir string) (zxid wire.Zxid, pairID string, err error) {
 	state, err := persistence.OpenSnapshot(dir, unlocked.New().Options())
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
-	r := &Data{Files: Files{Snapshot: state}}
-	err = r.loadCheckpoint()
-	return r.CheckpointZxid, errors.Join(err, state.Close())
+	r := &Data{Store: persistence.StoreOf(state, nil)}
+	if err = r.loadCheckpoint(); err == nil {
+		pairID, err = state.PairID()
+	}
+	return r.CheckpointZxid, pairID, errors.Join(err, state.Close())
 }
 
 // loadCheckpoint builds the tree from the checkpoint.
 func (r *Data) loadCheckpoint() error {
-	zxid, digest := r.Snapshot.ZxidAndDigest()
+	zxid, digest := r.Snapshot().ZxidAndDigest()
 	r.CheckpointZxid = zxid
-	l, err := load(r.Snapshot)
+	l, err := load(r.Snapshot(), &r.lastWrite)
 	if err != nil {
 		return err
 	}
-	r.Tree = l.Tree(zxid, r.Snapshot.ClusterVersion())
+	r.Tree = l.Tree(zxid, r.Snapshot().ClusterVersion())
 	if zxid > 0 && r.Tree.Digest() != digest {
 		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x", persistence.ErrDamaged, zxid, digest, r.Tree.Digest())
 	}

@@ -13,10 +13,10 @@ import (
 )
 
 // CheckRepairable returns nil if err reports corruption that a server with this configuration would repair
-// automatically from its peers. Otherwise it returns the error with which the server exits, including the remedy. Both
+// automatically. Otherwise it returns the error with which the server exits, including the remedy. Both
 // server startup and 'troupe check' call it.
 func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
-	if !errors.Is(err, persistence.ErrDamaged) || errors.Is(err, persistence.ErrUnmounted) {
+	if !errors.Is(err, persistence.ErrDamaged) || errors.Is(err, persistence.ErrUnmounted) || errors.Is(err, persistence.ErrMismatch) {
 		return err
 	}
 	repairs, unread := persistence.RepairTimes(cfg.DataDir)
@@ -27,7 +27,15 @@ func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
 	for _, at := range repairs {
 		p.PastRepairAges = append(p.PastRepairAges, now.Sub(at))
 	}
-	byHand := fmt.Sprintf("run '%s', and start the server again: it copies the data from its peers", RepairCommand(cfg))
+	lossless := false
+	if !p.HasPeers {
+		d, unread := Inspect(cfg, err)
+		if unread != nil {
+			return errors.Join(err, unread)
+		}
+		lossless, p.CanRebuild = d.Local.Lossless, rules.Decide(d.Local, nil, rules.Automatic).Action == rules.Rebuild
+	}
+	byHand := fmt.Sprintf("run '%s', which changes nothing if that could lose a write, and start the server again", RepairCommand(cfg))
 	var remedy string
 	switch p.RefusalReason() {
 	case rules.Allowed:
@@ -35,12 +43,16 @@ func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
 	case rules.NoPeers:
 		remedy = fmt.Sprintf("No other server has a copy. To continue with the writes that can still be read, run '%s'; or restore a backup. %s",
 			RepairCommand(cfg, AcceptDataLossFlag), persistence.UseBackupAdvice)
+		if lossless {
+			remedy = "All writes can still be read: " + byHand
+		}
 	case rules.Disabled:
 		remedy = "Automatic repair is off (autoRepair.enabled=false): " + byHand
 	case rules.TrustEmptyServersSet:
 		remedy = "With trustEmptyServers=true, an emptied server would vote at once: remove that line, and the server repairs itself"
 	case rules.TooManyRepairs:
-		remedy = fmt.Sprintf("This server has repaired itself %d times within %.0f hours, which points at failing hardware: check its disk, controller and memory, and replace the faulty part; then %s",
+		remedy = fmt.Sprintf("This server has repaired itself %d times within %.0f hours, which points at failing hardware: "+
+			"check its disk, controller and memory, and replace the faulty part; then %s",
 			rules.MaxRepairs, rules.RepairWindow.Hours(), byHand)
 	}
 	return &refused{DescribeDamage(err) + ". " + remedy, err}

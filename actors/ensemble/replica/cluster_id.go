@@ -16,7 +16,7 @@ import (
 // dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
 // handshake. The summary is empty if the log is empty or not intact.
 func (e *ensemble) dataSummary() peermsg.DataSummary {
-	log := e.m.Log
+	log := e.m.Log()
 	last := recovery.LogEnd(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
@@ -51,8 +51,8 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {
-	ends, err := e.m.Log.LastZxidPerEpoch(0)
-	return err != nil || node.MayIncludeStandaloneLog(e.m.Log.TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
+	ends, err := e.m.Log().LastZxidPerEpoch(0)
+	return err != nil || node.MayIncludeStandaloneLog(e.m.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }
 
 func describeHello(h peermsg.Hello) string {

@@ -29,7 +29,7 @@ func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	if err := l.Append(all, later); err != nil {
 		t.Fatal(err)
 	}
-	e := &ensemble{m: &recovery.Data{Files: recovery.Files{Log: l}}}
+	e := &ensemble{m: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
 	if !e.includes(alone) || e.includes(alone+1) {
 		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}

@@ -142,7 +142,7 @@ func (e *ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
 func (e *ensemble) hasOnlyImportedData() bool {
-	last := recovery.LogEnd(e.m.Log)
+	last := recovery.LogEnd(e.m.Log())
 	return last != 0 && uint64(last) == e.origin.Load()
 }
 
@@ -182,7 +182,7 @@ func (e *ensemble) identity() peermsg.Hello {
 // with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
 	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.includes}
-	own.Hello.StoredData.ClusterID = e.m.Log.ClusterID()
+	own.Hello.StoredData.ClusterID = e.m.Log().ClusterID()
 	verdict, err := handshake.CheckData(own, h)
 	// While the member with that id is linked, the Hello is from another process, and says nothing about the member.
 	if e.r.o.Network.PeerHello(h.Server) != nil {
@@ -218,7 +218,7 @@ func (e *ensemble) compareSettings(h peermsg.Hello) {
 // id returns the cluster id that this server announces to its peers. It may differ from the stored id: see
 // node.LocalState.ClusterID.
 func (e *ensemble) id() string {
-	log := e.m.Log
+	log := e.m.Log()
 	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
 	// Imported data may also have arrived in a snapshot from another server.

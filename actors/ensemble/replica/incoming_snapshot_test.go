@@ -32,7 +32,7 @@ func TestIncomingSnapshot_ServerThatNeverLoggedAnythingKeepsItsLogIntact(t *test
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(in.PutChunk(chunk), incoming{in, log, 7}.Finish(), state.Close(), log.Close()); err != nil {
+		if err := errors.Join(in.PutChunk(chunk), incoming{in, persistence.StoreOf(nil, log), 7}.Finish(), state.Close(), log.Close()); err != nil {
 			t.Fatal(err)
 		}
 		state, log, _, err = persistence.Open(dir, dir, o)
@@ -64,7 +64,7 @@ func TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.PutChunk(stateAt(t, 0)), incoming{in, log, 0}.Finish(), state.Close(), log.Close()); err != nil {
+	if err := errors.Join(in.PutChunk(stateAt(t, 0)), incoming{in, persistence.StoreOf(nil, log), 0}.Finish(), state.Close(), log.Close()); err != nil {
 		t.Fatal(err)
 	}
 	state, log, _, err = persistence.Open(dir, dir, o)

@@ -18,7 +18,6 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/persistence"
-	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -39,7 +38,7 @@ func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 	var others peer.Ensemble
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
-		saved, _ := m.Snapshot.ZxidAndDigest()
+		saved, _ := m.Snapshot().ZxidAndDigest()
 		r.o.Metrics.Checkpoint.RecordWritten(saved, time.Now())
 	}
 	servers := quorum.Config{}
@@ -62,19 +61,21 @@ func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: keep,
-			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled,
+			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.Metrics.Disk.Fault,
 			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
 				counters.Learners.Store(int64(c.Learners))
 				counters.SyncedFollowers.Store(int64(c.Followers))
 				counters.SyncedObservers.Store(int64(c.Observers))
 				counters.PendingSyncs.Store(int64(c.PendingSyncs))
+				r.o.Metrics.Disk.SetEnsembleFaults(c.DiskFaults)
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.Log.ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
+			DiskFault: r.o.Metrics.Disk.Fault, OnDiskFaults: r.o.Metrics.Disk.SetEnsembleFaults,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }
 
@@ -101,25 +102,26 @@ const importedID = node.ImportedClusterID
 func exporter(m *recovery.Data, sent *atomic.Int64) leader.SnapshotExporter {
 	return func() (leader.SnapshotExport, func(), error) {
 		sent.Add(1)
-		e, err := m.Snapshot.Export()
+		e, err := m.Snapshot().Export()
 		if err != nil {
 			return nil, nil, err
 		}
-		return e, m.Log.PinAgainstTrim(e.Zxid()), nil
+		return e, m.Log().PinAgainstTrim(e.Zxid()), nil
 	}
 }
 
 // incoming is a snapshot being received from the leader.
 type incoming struct {
 	*persistence.IncomingSnapshot
-	log  *wal.Log
-	zxid wire.Zxid
+	store *persistence.Store
+	zxid  wire.Zxid
 }
 
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
-	old := zab.DiskState{LastZxid: recovery.LogEnd(i.log), ClusterID: i.log.ClusterID(), LogIntact: i.log.IsIntact()}
-	old.AcceptedEpoch, old.CurrentEpoch = i.log.Epochs()
+	log := i.store.Log()
+	old := zab.DiskState{LastZxid: recovery.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact()}
+	old.AcceptedEpoch, old.CurrentEpoch = log.Epochs()
 	d := old.AfterSnapshot(i.zxid)
 	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
 }
@@ -130,7 +132,7 @@ func (r *Replica) receiver(m *recovery.Data) func(wire.Zxid, uint64) (follower.I
 		if err != nil {
 			return nil, err
 		}
-		return incoming{in, m.Log, z}, nil
+		return incoming{in, m.Store, z}, nil
 	}
 }
 

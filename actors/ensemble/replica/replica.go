@@ -46,7 +46,10 @@ const (
 // Messages to the parent, the server's root actor.
 type (
 	// Recovered says that the replica has finished recovering from disk, after a start or restart.
-	Recovered struct{}
+	Recovered struct {
+		Store *persistence.Store
+		Tree  *actor.PID
+	}
 	// Serving says that the tree actor and the leader or follower actor (Role) are ready to serve clients.
 	Serving struct {
 		Tree, Role *actor.PID
@@ -121,14 +124,14 @@ type Options struct {
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
 type Replica struct {
 	o               Options
-	disk            *recovery.Files // nil while no files are open
-	busy            *sync.WaitGroup // goroutines that use the disk, which must end before the files close
-	children        map[string]bool // ids of the children that have not terminated
-	starts          []time.Time     // times of the recent restarts, to detect a crash loop
-	booting         bool            // recovery from disk is in progress
-	ending          bool            // the child actors are stopping, and the files are not closed yet
-	closing         bool            // the replica is shutting down, and will not restart
-	replace         func() error    // installs a snapshot received from the leader; nil if there is none
+	disk            *persistence.Store // nil while no files are open
+	busy            *sync.WaitGroup    // goroutines that use the disk, which must end before the files close
+	children        map[string]bool    // ids of the children that have not terminated
+	starts          []time.Time        // times of the recent restarts, to detect a crash loop
+	booting         bool               // recovery from disk is in progress
+	ending          bool               // the child actors are stopping, and the files are not closed yet
+	closing         bool               // the replica is shutting down, and will not restart
+	replace         func() error       // installs a snapshot received from the leader; nil if there is none
 	tree            *actor.PID
 	peer            *actor.PID
 	failure         error       // the error that has stopped the child actors
@@ -219,6 +222,12 @@ func (r *Replica) boot(c actor.Context) {
 				err = errors.Join(err, rec.Close())
 			}
 		}
+		if err == nil {
+			if err = rec.PrepareToServe(r.o.Config.AutoRepair); err != nil {
+				r.closeOldLeaderConn()
+				err = errors.Join(err, rec.Close())
+			}
+		}
 		root.Send(self, &recoveryDone{rec, err})
 	}()
 }
@@ -244,7 +253,7 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 		r.notifyParent(c, &Fatal{errors.Join(err, m.r.Close())})
 		return
 	}
-	r.disk, r.busy, r.failure = &m.r.Files, new(sync.WaitGroup), nil
+	r.disk, r.busy, r.failure = m.r.Store, new(sync.WaitGroup), nil
 	if e := r.servers; e != nil {
 		r.busy.Go(func() { e.storeMembership(*e.list.Load(), wire.Zxid(e.version.Load())) })
 	}
@@ -258,7 +267,7 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	r.o.Metrics.ObserveApplied(m.r.Tree.AppliedZxid(), 0)
 	r.o.Metrics.Disk.ObserveRecovery(m.r.Took, m.r.ReplayTook, m.r.Replayed)
 	r.spawn(c, m.r)
-	r.notifyParent(c, &Recovered{})
+	r.notifyParent(c, &Recovered{Store: r.disk, Tree: r.tree})
 }
 
 // spawn starts the WAL, checkpoint, tree and peer actors from the recovered state.
@@ -266,7 +275,7 @@ func (r *Replica) spawn(c actor.Context, m *recovery.Data) {
 	cfg := r.o.Config
 	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(recovery.NewRetainingLog(m), r.busy) })
 	saver := r.child(c, "checkpoint", func() actor.Actor {
-		return checkpoint.New(checkpoint.CountFailures(m.Snapshot, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
+		return checkpoint.New(checkpoint.CountFailures(m.Store, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
 		return tree.New(tree.Options{Tree: m.Tree, UncheckpointedRecords: m.Replayed, CheckpointWriter: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
@@ -289,6 +298,7 @@ func (r *Replica) onAppliedFunc(m *recovery.Data) func(wire.Zxid, int) {
 	return func(last wire.Zxid, records int) {
 		r.observeTree(m.Tree)
 		r.o.Metrics.ObserveApplied(last, records)
+		m.SetApplied(last)
 	}
 }
 
@@ -328,7 +338,7 @@ func (r *Replica) end(c actor.Context) {
 	r.endWatch()
 	r.servers.stopLocating()
 	if r.disk != nil {
-		r.disk.Snapshot.CancelCompactionWaits()
+		r.disk.Interrupt()
 	}
 	r.notifyParent(c, &Ended{})
 	for _, pid := range c.Children() {
@@ -346,6 +356,7 @@ func (r *Replica) closeWhenStopped(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
 	go func() {
 		busy.Wait()
+		d.AwaitRewrite()
 		var err error
 		if replace != nil {
 			err = replace()

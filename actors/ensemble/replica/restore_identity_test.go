@@ -46,7 +46,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	}
 	defer r.Close()
 	const first = importedID + "-first"
-	if err := r.Log.EnterEpoch(7, first); err != nil {
+	if err := r.Log().EnterEpoch(7, first); err != nil {
 		t.Fatal(err)
 	}
 	e := &ensemble{m: r}
@@ -55,7 +55,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 		t.Errorf("CheckClusterID = %v, want another imported cluster id to be accepted", got)
 	}
 	record := schema.Record{Zxid: wire.MakeZxid(7, 1), Op: wire.OpCloseSession}
-	if err := r.Log.Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {
+	if err := r.Log().Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {
 		t.Fatal(err)
 	}
 	if got := e.id(); got != first {
@@ -66,7 +66,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 // copyState transfers a snapshot from one server to an empty one, as a leader does.
 func copyState(t *testing.T, from *recovery.Data, to *config.Config) {
 	t.Helper()
-	state, err := from.Snapshot.Export()
+	state, err := from.Snapshot().Export()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func copyState(t *testing.T, from *recovery.Data, to *config.Config) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.Log, state.Zxid()}.Finish(), empty.Close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.Log(), state.Zxid()}.Finish(), empty.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 }

@@ -91,7 +91,7 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 // nodeInfo returns this server's discovery response.
 func (e *ensemble) nodeInfo() peermsg.NodeInfo {
 	cfg, list := e.r.o.Config, e.list.Load()
-	c := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID, IsMember: !e.withdrawn.Load(), ID: cfg.MyID, ClusterID: e.m.Log.ClusterID(), Membership: list.String(), InitialCluster: e.stored.InitialCluster,
+	c := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID, IsMember: !e.withdrawn.Load(), ID: cfg.MyID, ClusterID: e.m.Log().ClusterID(), Membership: list.String(), InitialCluster: e.stored.InitialCluster,
 		DataImported: e.hasOnlyImportedData(), Restore: e.restored.point}
 	if w := e.pendingRequest.Load(); w != nil {
 		c.Request = *w

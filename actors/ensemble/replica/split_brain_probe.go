@@ -22,12 +22,12 @@ func (r *Replica) nodeOptions() node.Options {
 		return node.Options{}
 	}
 	return node.Options{ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
-		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower}
+		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower || r.disk.Log().WasEmptied() && !cfg.TrustEmpty}
 }
 
 // LocalState implements peer.Ensemble.
 func (e *ensemble) LocalState() node.LocalState {
-	cfg, log, list := e.r.o.Config, e.m.Log, e.list.Load()
+	cfg, log, list := e.r.o.Config, e.m.Log(), e.list.Load()
 	f := node.LocalState{AppliedZxid: wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()), Znodes: max(0, e.r.o.Metrics.Znodes.Load()-systemZnodes),
 		StandaloneLog: e.m.Fingerprint, Config: list.QuorumConfig(), ConfigVersion: wire.Zxid(e.version.Load()),
 		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}

@@ -91,15 +91,15 @@ func (f *migrationStart) recover() (*recovery.Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	id := m.Log.ClusterID()
-	switch copied, _ := m.Log.ImportStatus(); {
+	id := m.Log().ClusterID()
+	switch copied, _ := m.Log().ImportStatus(); {
 	case copied && !hasCutoverMarker(m.Tree):
 		return m, nil // no cutover marker: as far as this server knows, the old ensemble is still active
 	case copied: // the server stopped after the cutover, before the new ensemble had its first epoch
-		if err := errors.Join(f.recordCutover(recovery.LogEnd(m.Log)), enterNextEpoch(m)); err != nil {
+		if err := errors.Join(f.recordCutover(recovery.LogEnd(m.Log())), enterNextEpoch(m)); err != nil {
 			return nil, errors.Join(err, m.Close())
 		}
-	case id == "" && recovery.LogEnd(m.Log) == 0:
+	case id == "" && recovery.LogEnd(m.Log()) == 0:
 		return nil, m.Close() // an earlier run ended before it had copied any data
 	case id != "" && !strings.HasPrefix(id, importedID+"-"):
 		return nil, errors.Join(m.Close(), fmt.Errorf("'follow' is set in zoo.cfg, but %s has data that was not replicated from the old ZooKeeper ensemble: "+
@@ -107,7 +107,7 @@ func (f *migrationStart) recover() (*recovery.Data, error) {
 	}
 	cut := wire.Zxid(0)
 	// The new ensemble has not logged a record yet, so the log ends at the cutover.
-	if last := recovery.LogEnd(m.Log); last.Epoch() < currentEpoch(m.Log) {
+	if last := recovery.LogEnd(m.Log()); last.Epoch() < currentEpoch(m.Log()) {
 		cut = last
 	}
 	if err := f.recordCutover(cut); err != nil {
@@ -138,8 +138,8 @@ func hasCutoverMarker(t *znode.Tree) (is bool) {
 // enterNextEpoch persists the epoch after that of the last record as accepted and current. It is the new ensemble's
 // first epoch.
 func enterNextEpoch(r *recovery.Data) error {
-	epoch := recovery.LogEnd(r.Log).Epoch() + 1
-	return errors.Join(r.Log.SetAcceptedEpoch(epoch), r.Log.SetCurrentEpoch(epoch))
+	epoch := recovery.LogEnd(r.Log()).Epoch() + 1
+	return errors.Join(r.Log().SetAcceptedEpoch(epoch), r.Log().SetCurrentEpoch(epoch))
 }
 
 // join connects to the old ensemble's leader. If the leader can send the transactions that this server lacks, the server
@@ -220,7 +220,7 @@ func (f *migrationStart) joinNewEnsemble(m *recovery.Data, o protocol.Options) (
 	case m == nil: // a crash may have left a partial copy of the old ensemble's snapshot
 		err = persistence.DiscardPartialImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	case cut != 0:
-		err = errors.Join(m.Log.SetCommitted(o.LastZxid), enterNextEpoch(m), m.Close())
+		err = errors.Join(m.Log().SetCommitted(o.LastZxid), enterNextEpoch(m), m.Close())
 	default:
 		err = errors.Join(m.Close(), persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence))
 	}
@@ -243,8 +243,8 @@ func closeIfOpen(r *recovery.Data) error {
 
 // position returns the log position and sessions with which a recovered server rejoins the old ensemble's leader.
 func position(m *recovery.Data) protocol.Options {
-	o := protocol.Options{LastZxid: recovery.LogEnd(m.Log), CommittedZxid: m.Tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32)}
-	o.AcceptedEpoch, o.CurrentEpoch = m.Log.Epochs()
+	o := protocol.Options{LastZxid: recovery.LogEnd(m.Log()), CommittedZxid: m.Tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32)}
+	o.AcceptedEpoch, o.CurrentEpoch = m.Log().Epochs()
 	m.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { o.Sessions[id] = s.Timeout })
 	for _, b := range m.Uncommitted {
 		for i := range b.Records {

@@ -20,7 +20,7 @@ import (
 // isUnfinishedMigration reports whether the data was replicated from a running ensemble without a cutover. Other imports look
 // different: an offline import has Apache's files beside it, and a restored backup is marked as unverified.
 func isUnfinishedMigration(r *recovery.Data, cfg *config.Config) bool {
-	copied, unverified := r.Log.ImportStatus()
+	copied, unverified := r.Log().ImportStatus()
 	if !copied || unverified || hasCutoverMarker(r.Tree) {
 		return false
 	}

@@ -86,15 +86,15 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.PutChunk(stateAt(t, r.Tree.AppliedZxid())), incoming{in, r.Log, r.Tree.AppliedZxid()}.Finish(), r.Close()); err != nil {
+	if err := errors.Join(in.PutChunk(stateAt(t, r.Tree.AppliedZxid())), incoming{in, r.Store, r.Tree.AppliedZxid()}.Finish(), r.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if taken, _ := r.Log.ImportStatus(); taken || !r.Imported || r.Log.ClusterID() != "" {
-		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.Imported, r.Log.ClusterID())
+	if taken, _ := r.Log().ImportStatus(); taken || !r.Imported || r.Log().ClusterID() != "" {
+		t.Errorf("log imported = %v, takenOver = %v, cluster id = %q; want false, true and no id", taken, r.Imported, r.Log().ClusterID())
 	}
 }
 
@@ -130,7 +130,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.Log, state.Zxid()}.Finish(), r.Close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.Store, state.Zxid()}.Finish(), r.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
@@ -197,7 +197,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
-		if at, epoch := m.Tree.AppliedZxid(), currentEpoch(m.Log); !r.takenOver || at != last.Zxid || epoch != 2 {
+		if at, epoch := m.Tree.AppliedZxid(), currentEpoch(m.Log()); !r.takenOver || at != last.Zxid || epoch != 2 {
 			t.Errorf("with follow=%q: takenOver = %t at zxid %v in epoch %d, want true at %v in epoch 2", follow, r.takenOver, at, epoch, last.Zxid)
 		}
 		if err := m.Close(); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // SplitBrainWarningKey is the key in PeerWarnings for the warning about a split brain. It sorts before all server ids, so a
@@ -17,7 +18,7 @@ import (
 const SplitBrainWarningKey wire.ServerID = math.MinInt64
 
 // PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a
-// warning is about, SplitBrainWarningKey, or wire.Nobody for this server's disk.
+// warning is about, SplitBrainWarningKey, or DiskWarningKey.
 type PeerWarnings struct {
 	mu sync.Mutex
 	of map[wire.ServerID]health.Reason
@@ -74,6 +75,10 @@ func (n *PeerWarnings) appendTo(r health.Reason) health.Reason {
 // Status returns why this server is unavailable or read-only, followed by the warnings. During a split brain the code
 // is that of the split brain, since a missing quorum is then only a symptom.
 func (r *Registry) Status() health.Reason {
+	// A server cannot take part in an election while its disk does not write, so whatever it knows of its peers misleads.
+	if fault := r.Disk.Fault(); fault == peermsg.DiskLost || fault == peermsg.DiskStalled {
+		return r.PeerWarnings.Get(DiskWarningKey)
+	}
 	status := r.PeerWarnings.appendTo(r.UnavailableReason())
 	status.Code = cmp.Or(r.PeerWarnings.Get(SplitBrainWarningKey).Code, status.Code)
 	return status

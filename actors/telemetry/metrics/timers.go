@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -58,7 +59,9 @@ type Disk struct {
 	ReplayTime      Timer   // the WAL replay within LoadTime
 	ReplayedRecords Summary // number of WAL records replayed at startup
 
-	Damaged    atomic.Bool  // files are known to be damaged, and are not replaced yet
+	fault          atomic.Uint32 // a peermsg.DiskFault
+	ensembleFaults atomic.Pointer[[]peermsg.ServerDiskFault]
+
 	Repairs    atomic.Int64 // automatic repairs; the count is persisted across restarts
 	LastRepair atomic.Int64 // time of the last repair, in Unix seconds; 0 for none
 	Scrubs     atomic.Int64 // completed scrub passes, whether or not they found corruption

@@ -188,3 +188,13 @@ func (f *pacedFile) Close() error {
 	}
 	return f.File.Close()
 }
+
+// JournalPath returns the path of the journal that is being written in dir, or "" if there is none.
+func (d *Disk) JournalPath(dir string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.journal.fd.Zero() {
+		return ""
+	}
+	return filepath.Join(dir, d.journal.fd.String())
+}

@@ -112,7 +112,7 @@ func (t *Tree) BeginSnapshot() {
 	}
 	d.pending, d.captured, d.pendingSes = d.nodes, 0, d.sessions
 	d.values = make([]capture, 0, len(d.pending))
-	d.taking = &Snapshot{Zxid: t.applied, Digest: t.digest, ClusterVersion: t.clusterVersion, LiveBytes: t.bytes + storedOverhead*int64(t.nodes.Len()+t.sessions.len()),
+	d.taking = &Snapshot{Zxid: t.applied, Digest: t.digest, ClusterVersion: t.clusterVersion, LiveBytes: t.liveBytes(),
 		Sessions: make(map[wire.SessionID]*schema.Session, len(d.sessions))}
 	d.reset()
 	for id := range d.pendingSes {

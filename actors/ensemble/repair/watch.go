@@ -1,0 +1,214 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
+	"troupe/persistence"
+	"troupe/wire/peermsg"
+)
+
+const (
+	// watchInterval is how often the presence of the files is checked, and their condition published.
+	watchInterval = 500 * time.Millisecond
+	// probeInterval is how often the disks get a test write.
+	probeInterval = 5 * time.Second
+	// stallTimeout is how long a write may take before the disk counts as hung.
+	stallTimeout = health.MaxLag
+	// lostDelay is how long files must have been gone before they are rewritten. Whatever removes them may not be done.
+	lostDelay = 2 * time.Second
+	// A rewrite that has failed, or whose files are damaged again, is repeated with exponential backoff.
+	minRewriteBackoff, maxRewriteBackoff = time.Second, 10 * time.Minute
+	// quarantineInterval is how often expired quarantine directories are removed.
+	quarantineInterval = time.Minute
+)
+
+// RewriteFailedText is in the server's status while its last rewrite has failed.
+const RewriteFailedText = "rewriting them from memory has failed"
+
+// Replica is the running replica whose files a Repairer watches.
+type Replica struct {
+	Store *persistence.Store
+	Tree  *actor.PID
+	Root  *actor.RootContext
+}
+
+// watcher watches one incarnation of the replica. All that touches the disk runs in goroutines of its own, so that the
+// watcher can report a disk that hangs.
+type watcher struct {
+	*Repairer
+	Replica
+	probeError atomic.Pointer[error] // the error of the last test write
+	requested  atomic.Bool           // 'troupe repair' has asked for a rewrite
+
+	running       chan rewriteResult // not nil while a rewrite is in progress
+	notBefore     time.Time          // the earliest time of the next rewrite
+	backoff       time.Duration
+	obstacle      error // why the last rewrite failed
+	lost, damaged bool  // whether these faults have been logged
+	stalled       bool
+}
+
+type rewriteResult struct {
+	cause      error
+	switched   bool
+	quarantine string
+	took       time.Duration
+	err        error
+}
+
+// Watch looks after the files of a running replica until ctx or the replica ends. It scrubs them, publishes their
+// condition for the ensemble's health, and rewrites them from memory if they are damaged or gone.
+func (r *Repairer) Watch(ctx context.Context, replica Replica) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w := &watcher{Repairer: r, Replica: replica, backoff: minRewriteBackoff}
+	go r.scrub(ctx, replica.Store)
+	go w.probe(ctx)
+	ticker := time.NewTicker(watchInterval)
+	defer ticker.Stop()
+	for {
+		changed, c := w.Store.Changed(), w.Store.Condition()
+		w.logFaults(c)
+		w.startRewriteIfDue(c)
+		w.publish(w.describe(c))
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.Store.Interrupted():
+			return
+		case result := <-w.running:
+			w.onRewritten(result)
+		case <-changed:
+		case <-ticker.C:
+		}
+	}
+}
+
+// probe does the periodic checks that wait for the disk.
+func (w *watcher) probe(ctx context.Context) {
+	nextProbe, nextTrim := time.Now().Add(probeInterval), time.Now()
+	for sleep(ctx, watchInterval) == nil {
+		w.Store.CheckPresence()
+		if damage := persistence.TakeRewriteRequest(w.Config.DataDir); damage != nil {
+			w.requested.Store(true)
+			w.Store.ReportDamage(damage)
+		}
+		if time.Now().After(nextProbe) {
+			err := w.Store.ProbeDisks()
+			w.probeError.Store(&err)
+			nextProbe = time.Now().Add(probeInterval)
+		}
+		if log := w.Store.Log(); time.Now().After(nextTrim) && log.IsIntact() {
+			w.trimQuarantine(log.ClusterID())
+			nextTrim = time.Now().Add(quarantineInterval)
+		}
+	}
+}
+
+func (w *watcher) logFaults(c persistence.Condition) {
+	if c.Lost != nil && !w.lost {
+		w.notBefore = time.Now().Add(lostDelay)
+		w.Log.Error().Str("code", "disk_lost").Err(c.Lost).Msg("data files are gone; this server acknowledges no write until they are back, so do not restart it")
+	}
+	if c.Damage != nil && !w.damaged {
+		w.Log.Error().Str("code", "latent_damage").Str("damage", DescribeDamage(c.Damage)).
+			Msg("data files are damaged; this server keeps serving from memory, so do not restart it until they are repaired")
+	}
+	stall := w.Store.Stall()
+	if stall > stallTimeout && !w.stalled {
+		w.Log.Error().Str("code", "disk_stalled").Dur("waited_ms", stall).Msg("a write to the disk hangs; this server does not count as healthy until it completes")
+	}
+	w.lost, w.damaged, w.stalled = c.Lost != nil, c.Damage != nil, stall > stallTimeout
+}
+
+func (w *watcher) startRewriteIfDue(c persistence.Condition) {
+	cause := c.Lost
+	if cause == nil {
+		cause = c.Damage
+	}
+	if cause == nil || w.running != nil {
+		return
+	}
+	if !w.requested.Swap(false) && (!w.Config.AutoRepair || time.Now().Before(w.notBefore)) {
+		return
+	}
+	done := make(chan rewriteResult, 1)
+	w.running = done
+	if !errors.Is(w.obstacle, persistence.ErrNoDirectory) {
+		w.obstacle = nil
+	}
+	go func() {
+		result, began := rewriteResult{cause: cause, err: w.Store.CheckRewritable()}, time.Now()
+		if result.err == nil {
+			w.Store.ExpectRewrite(true)
+			result.switched, result.quarantine, result.err = w.Rewrite()
+			w.Store.ExpectRewrite(result.switched && w.Config.AutoRepair)
+			w.LoadRepairHistory()
+		}
+		result.took = time.Since(began)
+		done <- result
+	}()
+}
+
+func (w *watcher) onRewritten(r rewriteResult) {
+	w.running, w.obstacle = nil, nil
+	if errors.Is(r.err, persistence.ErrNoDirectory) { // nothing was written, so there is no need to back off
+		w.obstacle, w.notBefore = r.err, time.Now().Add(watchInterval)
+		return
+	}
+	if time.Since(w.notBefore) > maxRewriteBackoff {
+		w.backoff = minRewriteBackoff
+	}
+	w.notBefore = time.Now().Add(w.backoff)
+	w.backoff = min(2*w.backoff, maxRewriteBackoff)
+	switch {
+	case r.switched:
+		w.lost, w.damaged = false, false
+		w.Log.Warn().Str("code", "disk_repair").Str("damage", DescribeDamage(r.cause)).Str("source", "memory").Str("quarantine", r.quarantine).
+			AnErr("quarantine_error", r.err).Int64("repairs", w.Metrics.Disk.Repairs.Load()).Dur("took_ms", r.took).
+			Msg("automatic repair: the data files are rewritten from memory, and no write is lost; check this server's disk")
+	case !errors.Is(r.err, persistence.ErrClosed):
+		w.obstacle = r.err
+		w.Log.Error().Str("code", "disk_repair_failed").Err(r.err).Dur("retry_ms", time.Until(w.notBefore)).
+			Msg("cannot rewrite the data files from memory; this server keeps running")
+	}
+}
+
+// describe returns the disk's fault for the ensemble's health, and the warning for operators.
+func (w *watcher) describe(c persistence.Condition) (peermsg.DiskFault, health.Reason) {
+	next := "they are being rewritten from memory"
+	switch {
+	case errors.Is(w.obstacle, persistence.ErrNoDirectory):
+		next = w.obstacle.Error() + ", and the server rewrites its files from memory"
+	case w.obstacle != nil:
+		next = fmt.Sprintf("%s: %v", RewriteFailedText, w.obstacle)
+	case !w.Config.AutoRepair && w.running == nil:
+		next = fmt.Sprintf("to rewrite them from memory, run '%s'", RepairCommand(w.Config))
+	}
+	switch stall, failed := w.Store.Stall(), w.probeError.Load(); {
+	case c.Lost != nil:
+		return peermsg.DiskLost, reason.DiskLost.New(c.Lost, next)
+	case stall > stallTimeout:
+		return peermsg.DiskStalled, reason.DiskStalled.New(w.Config.LogDir(), stall.Round(time.Second))
+	case failed != nil && *failed != nil:
+		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: (*failed).Error()}
+	case c.Damage != nil:
+		return peermsg.DiskDamaged, reason.LatentCorruption.New(DescribeDamage(c.Damage), next)
+	}
+	return peermsg.DiskOK, health.Reason{}
+}
+
+// publish shows the disk's fault in the ensemble's health, the metrics, and the server's status.
+func (r *Repairer) publish(fault peermsg.DiskFault, warning health.Reason) {
+	r.Metrics.Disk.SetFault(fault)
+	r.Metrics.PeerWarnings.Set(metrics.DiskWarningKey, warning)
+}

@@ -1,0 +1,26 @@
+package metrics
+
+import (
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// DiskWarningKey is the key in PeerWarnings for the warning about this server's own disk.
+const DiskWarningKey = wire.Nobody
+
+// Fault returns why this server could not vote after a restart, or peermsg.DiskOK.
+func (d *Disk) Fault() peermsg.DiskFault { return peermsg.DiskFault(d.fault.Load()) }
+
+// SetFault sets the result of Fault.
+func (d *Disk) SetFault(f peermsg.DiskFault) { d.fault.Store(uint32(f)) }
+
+// EnsembleFaults returns the disk faults in the leader's last report. The caller must not change them.
+func (d *Disk) EnsembleFaults() []peermsg.ServerDiskFault {
+	if all := d.ensembleFaults.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// SetEnsembleFaults sets the result of EnsembleFaults.
+func (d *Disk) SetEnsembleFaults(all []peermsg.ServerDiskFault) { d.ensembleFaults.Store(&all) }

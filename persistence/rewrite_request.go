@@ -1,0 +1,54 @@
+package persistence
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"troupe/persistence/durable"
+	"troupe/persistence/internal/diskerr"
+)
+
+// rewriteRequestFile exists from when 'troupe repair' asks a running server for a Rewrite until the server has seen it.
+const rewriteRequestFile = "repair-request"
+
+// RewriteRequest is a request to the server that has the data open, to rewrite them from its memory.
+type RewriteRequest struct {
+	home    dataDirs
+	current []byte // the file "current" at the time of the request
+}
+
+// RequestRewrite makes a request, and creates the data directories if they are missing. The caller must withdraw it.
+func RequestRewrite(dataDir, dataLogDir string) (*RewriteRequest, error) {
+	h := dataDirsOf(dataDir, dataLogDir, nil)
+	r := &RewriteRequest{home: h}
+	r.current, _ = os.ReadFile(h.current()) // a file that cannot be read counts as empty
+	return r, errors.Join(durable.MakeDir(h.data), durable.MakeDir(h.log), os.WriteFile(r.path(), nil, 0o640))
+}
+
+func (r *RewriteRequest) path() string { return filepath.Join(r.home.data, rewriteRequestFile) }
+
+// Accepted reports whether the server has seen the request.
+func (r *RewriteRequest) Accepted() bool {
+	there, err := exists(r.path())
+	return !there && err == nil
+}
+
+// Done reports whether the server has activated new files since the request.
+func (r *RewriteRequest) Done() bool {
+	now, err := os.ReadFile(r.home.current())
+	return err == nil && !bytes.Equal(now, r.current)
+}
+
+// Withdraw removes the request, if the server has not seen it.
+func (r *RewriteRequest) Withdraw() error { return os.RemoveAll(r.path()) }
+
+// TakeRewriteRequest returns an ErrDamaged, once, if RequestRewrite was called, and otherwise nil.
+func TakeRewriteRequest(dataDir string) error {
+	dir := dataDirsOf(dataDir, "", nil).data
+	if os.Remove(filepath.Join(dir, rewriteRequestFile)) != nil {
+		return nil
+	}
+	return diskerr.NewDamageError(dir, diskerr.Corruptf("'troupe repair' has found damaged or missing files"))
+}

@@ -1,0 +1,293 @@
+package persistence
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/metadata"
+	"troupe/persistence/wal"
+)
+
+// Condition is what a running server knows about its files. The zero value means that all is well.
+type Condition struct {
+	Damage error // a file is corrupt, so the next Open may fail
+	Lost   error // the data directory or the log is gone, so no write is acknowledged
+
+	writeFailed     bool // the damage has stopped a database, so only a Rewrite can end it
+	rewriteExpected bool // a write that finds damage waits for a Rewrite
+}
+
+// faults tracks the Condition of a Store.
+type faults struct {
+	mu          sync.Mutex
+	condition   Condition
+	changed     chan struct{} // closed and replaced whenever the condition changes
+	interrupted chan struct{}
+	// roots are the directories "troupe" that the store writes to. While they are open, their inodes are not reused.
+	roots []*os.File
+
+	logWrite, probeWrite stopwatch
+}
+
+var errLost = errors.New("lost")
+
+func lostError(path string) error {
+	return diskerr.New(path+" was deleted, replaced or unmounted while the server was running", errLost)
+}
+
+// Watch makes the Store check that its files exist, and returns false if they are not the operating system's. The
+// caller must then call CheckPresence periodically and, if rewrites is set, answer damage with a Rewrite or with
+// ExpectRewrite(false).
+func (s *Store) Watch(rewrites bool) (bool, error) {
+	if s.home.files == nil || s.o.Open != nil || s.o.Files != nil {
+		return false, nil
+	}
+	imported, err := os.ReadFile(filepath.Join(s.home.data, importedFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	if err := s.openRoots(); err != nil {
+		return false, err
+	}
+	s.imported, s.sideFiles = imported, metadata.NewMemoryCopy(s.home.meta())
+	s.ExpectRewrite(rewrites)
+	s.watched.Store(true)
+	return true, nil
+}
+
+// Watched reports whether Watch has succeeded.
+func (s *Store) Watched() bool { return s.watched.Load() }
+
+// Condition returns the state of the files.
+func (f *faults) Condition() Condition {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.condition
+}
+
+// Changed returns a channel that is closed when the Condition changes next.
+func (f *faults) Changed() <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.changed
+}
+
+func (f *faults) update(change func(*Condition)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change(&f.condition)
+	close(f.changed)
+	f.changed = make(chan struct{})
+}
+
+func (f *faults) isInterrupted() bool {
+	select {
+	case <-f.interrupted:
+		return true
+	default:
+		return false
+	}
+}
+
+// ExpectRewrite sets whether writes that find damage wait for a Rewrite, or fail.
+func (f *faults) ExpectRewrite(expected bool) {
+	f.update(func(c *Condition) { c.rewriteExpected = expected })
+}
+
+// ReportDamage records that reading a file has failed. It ignores any error but an ErrDamaged.
+func (f *faults) ReportDamage(err error) {
+	if errors.Is(err, diskerr.ErrDamaged) && f.Condition().Damage == nil {
+		f.update(func(c *Condition) { c.Damage = err })
+	}
+}
+
+func (f *faults) reportWriteDamage(err error) {
+	f.update(func(c *Condition) { c.Damage, c.writeFailed = err, true })
+}
+
+func (f *faults) setLost(err error) {
+	if (f.Condition().Lost == nil) != (err == nil) {
+		f.update(func(c *Condition) { c.Lost = err })
+	}
+}
+
+// Scrub verifies the checksums of all files, as the function Scrub does, and updates the Condition. It returns
+// ErrClosed if the files are closed or replaced meanwhile.
+func (s *Store) Scrub(pace func(bytes int) error) error {
+	p, known := s.active.Load(), s.Condition().Damage
+	err := Scrub(filepath.Dir(s.home.data), p.snapshot, p.log, pace)
+	if err == nil {
+		err = s.sideFiles.Verify()
+	}
+	s.writing.Lock() // keeps a Rewrite from switching between the check and the report
+	defer s.writing.Unlock()
+	switch {
+	case s.active.Load() != p:
+		return diskerr.ErrClosed
+	case err != nil:
+		s.ReportDamage(err)
+	case known != nil && !s.Condition().writeFailed: // the fault was transient
+		s.update(func(c *Condition) { c.Damage = nil })
+	}
+	return err
+}
+
+// CheckPresence checks that the data directories and the end of the log still exist, and updates the Condition.
+func (s *Store) CheckPresence() {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if !s.watched.Load() || s.isInterrupted() {
+		return
+	}
+	p := s.active.Load()
+	lost := s.checkRoots()
+	if lost == nil {
+		lost = s.checkJournal(p.log)
+	}
+	s.setLost(lost)
+	if lost != nil {
+		return
+	}
+	for _, dir := range []string{p.snapshot.Dir(), p.log.Dir()} {
+		if _, err := os.Stat(filepath.Join(dir, "CURRENT")); errors.Is(err, fs.ErrNotExist) {
+			s.ReportDamage(diskerr.NewDamageError(dir, diskerr.Corruptf("file CURRENT is missing")))
+		}
+	}
+}
+
+// fileIdentity tells a file from another one that takes its name.
+type fileIdentity struct {
+	path  string
+	inode uint64
+}
+
+// checkJournal returns an error if the file that the log writes to no longer has its name. Writes to such a file
+// succeed, and are gone after a restart. The caller holds s.writing.
+func (s *Store) checkJournal(log *wal.Log) error {
+	path := log.JournalPath()
+	if path == "" {
+		return nil
+	}
+	var found unix.Stat_t
+	err := unix.Stat(path, &found)
+	switch {
+	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ESTALE):
+		if log.JournalPath() != path { // LevelDB has begun a new journal meanwhile
+			return nil
+		}
+		return lostError(path)
+	case err != nil: // says nothing about the file; a failing disk fails the write itself
+	case s.journal.path != path:
+		s.journal = fileIdentity{path, found.Ino}
+	case s.journal.inode != found.Ino:
+		return lostError(path)
+	}
+	return nil
+}
+
+func (s *Store) openRoots() error {
+	var roots []*os.File
+	for _, dir := range s.home.roots() {
+		f, err := os.Open(dir)
+		if err != nil {
+			for _, opened := range roots {
+				err = errors.Join(err, opened.Close())
+			}
+			return err
+		}
+		roots = append(roots, f)
+	}
+	err := s.closeRoots()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.roots = roots
+	return err
+}
+
+func (f *faults) closeRoots() (err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, root := range f.roots {
+		err = errors.Join(err, root.Close())
+	}
+	f.roots = nil
+	return err
+}
+
+// replacedRoots returns the data directories that are missing, or are no longer the ones that the store has opened.
+func (f *faults) replacedRoots() (dirs []string) {
+	f.mu.Lock()
+	roots := f.roots
+	f.mu.Unlock()
+	for _, root := range roots {
+		opened, openErr := root.Stat()
+		named, err := os.Stat(root.Name())
+		if errors.Is(err, fs.ErrNotExist) || openErr == nil && err == nil && !os.SameFile(opened, named) {
+			dirs = append(dirs, root.Name())
+		}
+	}
+	return dirs
+}
+
+func (f *faults) checkRoots() error {
+	if dirs := f.replacedRoots(); len(dirs) > 0 {
+		return lostError(dirs[0])
+	}
+	return nil
+}
+
+// ProbeDisks writes and syncs one byte in dataDir and in dataLogDir, so that a hung or failing disk is noticed on an
+// idle server. It uses LevelDB's lock files, whose content means nothing.
+func (s *Store) ProbeDisks() error {
+	defer s.probeWrite.begin()()
+	p := s.active.Load()
+	dirs := []string{p.log.Dir(), p.snapshot.Dir()}
+	for _, dir := range dirs[:len(s.home.roots())] {
+		f, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_WRONLY, 0)
+		if errors.Is(err, fs.ErrNotExist) { // CheckPresence reports what matters of that
+			continue
+		}
+		if err == nil {
+			_, err = f.WriteAt([]byte{'\n'}, 0)
+			if err == nil && !s.o.NoSync {
+				err = f.Sync()
+			}
+			err = errors.Join(err, f.Close())
+		}
+		if err != nil {
+			return fmt.Errorf("cannot write to %s: %w", filepath.Dir(dir), err)
+		}
+	}
+	return nil
+}
+
+// Stall returns for how long the write in progress to the log, or that of ProbeDisks, has been waiting for the disk.
+func (s *Store) Stall() time.Duration { return max(s.logWrite.elapsed(), s.probeWrite.elapsed()) }
+
+// stopwatch times one operation at a time.
+type stopwatch struct {
+	began atomic.Int64 // time since processStart; 0 while there is no operation
+}
+
+var processStart = time.Now()
+
+func (w *stopwatch) begin() (end func()) {
+	w.began.Store(int64(max(time.Since(processStart), 1)))
+	return func() { w.began.Store(0) }
+}
+
+func (w *stopwatch) elapsed() time.Duration {
+	if began := w.began.Load(); began != 0 {
+		return time.Since(processStart) - time.Duration(began)
+	}
+	return 0
+}
