@@ -85,8 +85,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 		}
 	}
-	if kinds != 39 {
-		t.Errorf("got %d message kinds, want 39", kinds)
+	if kinds != 40 {
+		t.Errorf("got %d message kinds, want 40", kinds)
 	}
 }
 

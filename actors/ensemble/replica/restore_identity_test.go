@@ -80,7 +80,7 @@ func copyState(t *testing.T, from *recovery.Data, to *config.Config) {
 		t.Fatal(err)
 	}
 	chunk, done, err := state.NextChunk(1 << 20)
-	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.Log(), state.Zxid()}.Finish(), empty.Close()); err != nil || !done {
+	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, empty.Store, state.Zxid()}.Finish(), empty.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 }

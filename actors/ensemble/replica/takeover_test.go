@@ -113,7 +113,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer imports.Close()
-	state, err := imports.Snapshot.Export()
+	state, err := imports.Snapshot().Export()
 	if err != nil {
 		t.Fatal(err)
 	}
