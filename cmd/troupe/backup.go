@@ -18,7 +18,8 @@ import (
 )
 
 const backupLong = `Back up a running ensemble to a directory or to S3. The backup contains every
-write that was acknowledged before the command began.
+write that was acknowledged before the command began. The command fails unless a
+quorum of the servers confirms that.
 
 The first backup to a location copies a snapshot. Later backups are incremental:
 they add the new transactions, so 'troupe restore' can restore to any point in
@@ -28,8 +29,10 @@ the backup has a gap. To avoid gaps, back up continuously with --every.
 
 The command downloads the data from the admin server that the zoo.cfg configures.
 If that server is down or lacks the transactions, the command tries the other
-members on the same admin port. If servers share a machine, their ports differ,
-so pass the zoo.cfg of each.
+members, on the same admin port and then on their quorum ports.
+
+A location holds the backup of one ensemble. An ensemble that was restored from it
+gets a timeline of its own in the same location. Any other ensemble is refused.
 
 For s3://BUCKET/PREFIX, set the usual variables: AWS_ACCESS_KEY_ID,
 AWS_SECRET_ACCESS_KEY, AWS_REGION, and AWS_ENDPOINT_URL for S3-compatible
@@ -43,7 +46,6 @@ const backupExample = `  troupe backup zoo.cfg --to /backups/zk --keep 30d
   troupe backup zoo.cfg --to /backups/now --auth digest:super
   troupe backup zoo.cfg --to /backups/zk --tls-ca ca.pem --tls-cert me.pem
   CLIENT_JVMFLAGS=-Djava.security.auth.login.config=client.conf troupe backup zoo.cfg --to /backups/zk    # by Kerberos
-  troupe backup zk1/zoo.cfg zk2/zoo.cfg zk3/zoo.cfg --to /backups/zk    # servers on one machine
   troupe backup list s3://backups/zk
   troupe backup verify s3://backups/zk`
 
@@ -86,7 +88,7 @@ func newBackup() *cobra.Command {
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
 	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
 	f.login.Bind(cmd)
-	f.store.bind(cmd)
+	f.store.bindS3(cmd)
 	f.log.bind(cmd)
 	cmd.AddCommand(newBackupList(), newBackupVerify())
 	return cmd
@@ -134,7 +136,11 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
 	}
 	if f.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{remote.ResultOf(nil), f.options.Destination, done.Zxid, done.CopiedSnapshot, done.AddedTransactions, done.Bytes, done.PrunedFiles, done.LogGapReason, warnings})
+		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{
+			Result: remote.ResultOf(nil), Location: f.options.Destination, Timeline: done.Timeline, Zxid: done.Zxid, Time: done.Time,
+			Snapshot: done.CopiedSnapshot, Transactions: done.AddedTransactions, Bytes: done.Bytes, Removed: done.PrunedFiles,
+			GapReason: done.LogGapReason, Warnings: warnings,
+		})
 	}
 	printTaken(cmd.OutOrStdout(), f.options.Destination, done)
 	return nil
@@ -144,7 +150,9 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 type backupJSON struct {
 	remote.Result
 	Location     string      `json:"location"`
+	Timeline     int         `json:"timeline"`
 	Zxid         backup.Zxid `json:"zxid"`
+	Time         time.Time   `json:"time"`
 	Snapshot     bool        `json:"snapshot"`
 	Transactions int         `json:"transactions"`
 	Bytes        int64       `json:"bytes"`
@@ -168,7 +176,7 @@ func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Re
 		}
 		o.OtherServers, unread = append(o.OtherServers, other), errors.Join(unread, more)
 	}
-	memberauth.ConfigureBackup(&o, cfg, id, o.Continuous)
+	memberauth.ConfigureBackup(&o, cfg, id, o.Interval > 0)
 	done, err := backup.TakeBackup(ctx, cfg, o)
 	if backup.IsAuthError(err) {
 		err = remote.WithCode(remote.NoAuth, err)
@@ -181,11 +189,13 @@ func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Re
 
 func backupWarnings(done *backup.Result) []string {
 	all := []string{}
-	if done.SyncErr != nil {
-		all = append(all, fmt.Sprintf("the backup may lack the latest writes, because the server could not sync with its leader: %v", done.SyncErr))
+	if done.RebuiltBecause != "" {
+		all = append(all, fmt.Sprintf("%s, so it was rebuilt from the backup's other files", done.RebuiltBecause))
 	}
-	if done.LocalClockAhead > 0 {
-		all = append(all, fmt.Sprintf("this machine's clock is %v ahead of the server's, so the backup uses the server's time", done.LocalClockAhead.Round(time.Minute)))
+	if ahead := done.LocalClockAhead.Round(time.Minute); ahead > 0 {
+		all = append(all, fmt.Sprintf("this machine's clock is %v ahead of the leader's; the backup uses the leader's time", ahead))
+	} else if ahead < 0 {
+		all = append(all, fmt.Sprintf("this machine's clock is %v behind the leader's; the backup uses the leader's time", -ahead))
 	}
 	if done.CleanupErr != nil {
 		all = append(all, fmt.Sprintf("the backup is complete, but older files could not be merged or removed: %v", done.CleanupErr))
@@ -208,7 +218,9 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 }
 
 func printTaken(out io.Writer, to string, t *backup.Result) {
-	if t.LogGapReason != "" {
+	if t.StartedTimeline {
+		fmt.Fprintf(out, "All data were copied again: this ensemble was restored or copied from the one in the backup, and begins timeline %d.\n", t.Timeline)
+	} else if t.LogGapReason != "" {
 		fmt.Fprintf(out, "All data were copied again: %s.\n", t.LogGapReason)
 	} else if t.FailedSources != "" {
 		fmt.Fprintf(out, "This comes from %s, because the backup failed on the servers tried first: %s.\n", t.Source, t.FailedSources)

@@ -30,8 +30,8 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	if err != nil {
 		return err
 	}
-	if f.options.Store, err = f.store.open(ctx, f.options.Destination, io.Discard); err != nil {
-		return err
+	if err := backup.CheckLocation(f.options.Destination); err != nil {
+		return remote.WithCode(remote.InvalidConfig, err)
 	}
 	c := backup.NewScheduler(every, log.Logger)
 	if f.metrics != "" {
@@ -48,8 +48,10 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 			}
 		}()
 	}
-	f.options.Continuous = true
-	c.Run(ctx, f.options.Store, func(ctx context.Context) (*backup.Result, error) {
+	f.options.Interval = every
+	open := func() (*backup.Store, error) { return f.store.open(ctx, f.options.Destination, io.Discard) }
+	c.Run(ctx, f.options.Destination, open, func(ctx context.Context, store *backup.Store) (*backup.Result, error) {
+		f.options.Store = store
 		current, err := f.login.Reload(id)
 		if err != nil {
 			return nil, err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -64,7 +65,8 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 				return err
 			}
 			if len(r.DamagedFiles) > 0 {
-				err = remote.Errorf(damagedCode, "backup %s is damaged; only the time ranges listed above can be restored. Take a new full backup with 'troupe backup --whole'", store)
+				err = remote.Errorf(damagedCode, "backup %s is damaged; only the time ranges listed above can be restored. "+
+					"Take a new full backup with 'troupe backup --whole'", store)
 			}
 			if !asJSON {
 				return errors.Join(printBackupReport(cmd.OutOrStdout(), r), err)
@@ -86,18 +88,13 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 
 func printBackupReport(out io.Writer, r *backup.Report) error {
 	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, counted(r.Snapshots, "snapshot", "snapshots"), counted(r.Logs, "log", "logs"), r.Bytes)
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "STATE\tFROM\tTO\tFIRST ZXID\tLAST ZXID")
-	for ranges, gaps := r.RestorableRanges, r.Gaps; len(ranges)+len(gaps) > 0; {
-		state, next := "restorable", &ranges
-		if len(ranges) == 0 || len(gaps) > 0 && gaps[0].From.Zxid < ranges[0].From.Zxid {
-			state, next = "gap", &gaps
+	var err error
+	for _, line := range r.Timelines {
+		if len(r.Timelines) > 1 || line.Number > 1 {
+			fmt.Fprintf(out, "Timeline %d: %v\n", line.Number, line)
 		}
-		one := (*next)[0]
-		*next = (*next)[1:]
-		fmt.Fprintf(table, "%s\t%s\t%s\t%v\t%v\n", state, one.From.Time.Local().Format(timeLayout), one.To.Time.Local().Format(timeLayout), one.From.Zxid, one.To.Zxid)
+		err = errors.Join(err, printRanges(out, r, line.Number))
 	}
-	err := table.Flush()
 	for _, g := range r.Gaps {
 		fmt.Fprintf(out, "Gap between %v and %v: %s.\n", g.From.Zxid, g.To.Zxid, g.GapReason)
 	}
@@ -115,6 +112,26 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 		}
 	}
 	return err
+}
+
+// printRanges prints the table of one timeline's restorable ranges and gaps.
+func printRanges(out io.Writer, r *backup.Report, timeline int) error {
+	ofTimeline := func(all []backup.ZxidRange) []backup.ZxidRange {
+		return slices.DeleteFunc(slices.Clone(all), func(one backup.ZxidRange) bool { return one.Timeline != timeline })
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "STATE\tFROM\tTO\tFIRST ZXID\tLAST ZXID")
+	for ranges, gaps := ofTimeline(r.RestorableRanges), ofTimeline(r.Gaps); len(ranges)+len(gaps) > 0; {
+		state, next := "restorable", &ranges
+		if len(ranges) == 0 || len(gaps) > 0 && gaps[0].To.Zxid <= ranges[0].From.Zxid {
+			state, next = "gap", &gaps
+		}
+		one := (*next)[0]
+		*next = (*next)[1:]
+		fmt.Fprintf(table, "%s\t%s\t%s\t%v\t%v\n", state,
+			one.From.Time.Local().Format(timeLayout), one.To.Time.Local().Format(timeLayout), one.From.Zxid, one.To.Zxid)
+	}
+	return table.Flush()
 }
 
 // counted returns a number followed by the singular or the plural.

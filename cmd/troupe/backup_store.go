@@ -14,9 +14,18 @@ import (
 )
 
 // storeFlags are the flags of every command that reads or writes a backup.
-type storeFlags struct{ s3.Options }
+type storeFlags struct {
+	s3.Options
+	timeline uint16
+}
 
+// bind adds the flags of a command that reads a backup.
 func (f *storeFlags) bind(cmd *cobra.Command) {
+	cmd.Flags().Uint16Var(&f.timeline, "timeline", 0, "the backup's timeline, as 'troupe backup list' shows it; needed if two were alive at the same time")
+	f.bindS3(cmd)
+}
+
+func (f *storeFlags) bindS3(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
 	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
 }
@@ -27,7 +36,7 @@ func (f *storeFlags) open(ctx context.Context, location string, errs io.Writer) 
 	if err != nil {
 		return nil, remote.WithCode(remote.InvalidConfig, err)
 	}
-	store.Progress = progress.New(errs)
+	store.Progress, store.Timeline = progress.New(errs), int(f.timeline)
 	return store, nil
 }
 

@@ -265,7 +265,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	}
 	other := foreground(t, "admin.serverAddress=127.0.0.1", port)
 	add(other, "/z")
-	expect(t, 1, "or belongs to another ensemble", "backup", configOf(other), "--to", to)
+	expect(t, 1, "belongs to another ensemble", "backup", configOf(other), "--to", to)
 }
 
 // If the zoo.cfg's server is down or lacks the log, the backup uses another server.

@@ -146,11 +146,11 @@ func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 	}
 }
 
-// caughtUp repeats 'troupe backup' until the command no longer warns that the server failed to sync with its leader.
+// caughtUp repeats 'troupe backup' until a quorum confirms it.
 func caughtUp(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
 	wait.NoError(t, func() error {
-		if status, out, errs = command(t, append([]string{"backup"}, args...)...); strings.Contains(errs, "may lack the latest writes") {
+		if status, out, errs = command(t, append([]string{"backup"}, args...)...); strings.Contains(errs, "no quorum has confirmed") {
 			return errors.New(errs)
 		}
 		return nil

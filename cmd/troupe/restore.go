@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 	"mvdan.cc/sh/v3/syntax"
@@ -12,6 +13,8 @@ import (
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/remote"
 )
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
@@ -32,7 +35,10 @@ copies the data from its peers.
 
 By default, the latest state in the backup is restored. For a point-in-time
 restore, pass --time or --zxid. To find the right point, run 'troupe log' on the
-backup.
+backup. A time that the backup does not cover is an error.
+
+Each ensemble that was restored from a backup continues it in a new timeline. If
+two timelines were alive at the same time, as after a drill, pass --timeline.
 
 The command refuses a backup of another ensemble, and fails if a backup file that
 it needs is damaged. If the server already has data, pass --replace, which moves
@@ -57,7 +63,7 @@ const restoreExample = `  troupe restore zoo.cfg --from s3://backups/zk --path /
 func newRestore() *cobra.Command {
 	var c configFlag
 	var from, zxid, when string
-	var replace, dryRun bool
+	var replace, dryRun, asJSON bool
 	var flags storeFlags
 	var partial subtreeRestore
 	cmd := &cobra.Command{
@@ -73,6 +79,8 @@ func newRestore() *cobra.Command {
 			at, err := parseMoment(zxid, when)
 			switch {
 			case err != nil:
+			case asJSON && (ofSubtree || !dryRun):
+				err = &usageError{errors.New("--json needs --dry-run, and cannot be combined with --path")}
 			case !ofSubtree:
 				err = refuseFlags(cmd, "needs --path, the subtree to restore", subtreeOnlyFlags...)
 			case dryRun && partial.apply:
@@ -91,6 +99,9 @@ func newRestore() *cobra.Command {
 				return err
 			}
 			if ofSubtree {
+				if store, err = store.SelectTimeline(at); err != nil {
+					return err
+				}
 				return partial.run(cmd, c.path, store, at)
 			}
 			var cfg *config.Config
@@ -100,7 +111,7 @@ func newRestore() *cobra.Command {
 				}
 			}
 			if dryRun {
-				return checkRestore(cfg, store, at, out, errs)
+				return checkRestore(cfg, store, at, asJSON, out, errs)
 			}
 			return restore(cfg, c.path, store, at, replace, out, errs)
 		},
@@ -111,42 +122,71 @@ func newRestore() *cobra.Command {
 	cmd.Flags().StringVar(&when, "time", "", "restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&replace, "replace", false, "move the server's existing data aside")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "test the restore in memory and change nothing; works while the server is running")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "with --dry-run: print one JSON object, whose timeline and zxid fix the restore point")
 	partial.bind(cmd)
 	flags.bind(cmd)
 	return cmd
 }
 
+// restorePointJSON is the output of restore --dry-run --json.
+type restorePointJSON struct {
+	remote.Result
+	Timeline       int         `json:"timeline"`
+	Zxid           backup.Zxid `json:"zxid"`
+	Time           time.Time   `json:"time"`
+	Znodes         int         `json:"znodes"`
+	ClusterID      string      `json:"cluster_id"`
+	DigestVerified bool        `json:"digest_verified"`
+	Warnings       []string    `json:"warnings"`
+}
+
 // checkRestore implements restore --dry-run. Scripts parse the first zxid that it prints. cfg may be nil.
-func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, out, errs io.Writer) error {
+func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, asJSON bool, out, errs io.Writer) error {
 	done, err := backup.DryRunRestore(cfg, from, at, problemLog(errs))
 	if err != nil {
 		return err
 	}
 	warnOfRestored(errs, done)
+	if asJSON {
+		return cli.PrintJSON(out, restorePointJSON{
+			Result: remote.ResultOf(nil), Timeline: done.Timeline, Zxid: backup.Zxid(done.Zxid), Time: done.Time.UTC(), Znodes: done.Znodes,
+			ClusterID: done.ClusterID, DigestVerified: done.DigestVerified, Warnings: restoreWarnings(done),
+		})
+	}
 	fmt.Fprintf(out, "The backup can be restored to zxid %s: %d znodes.\n", done.Zxid, done.Znodes)
-	printRestoredTime(out, done)
+	printRestoredPoint(out, done)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
 	return nil
 }
 
-func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
+func restoreWarnings(done *backup.RestoreResult) []string {
+	all := []string{}
 	if done.DamagedFileErr != nil {
-		fmt.Fprintf(errs, "warning: the backup is damaged: %v. The requested restore point is intact, but others may be lost\n", done.DamagedFileErr)
+		all = append(all, fmt.Sprintf("the backup is damaged: %v. The requested restore point is intact, but others may be lost", done.DamagedFileErr))
 	}
 	if done.DigestMismatch != nil {
-		fmt.Fprintf(errs, "warning: %v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches\n", done.DigestMismatch)
+		all = append(all, fmt.Sprintf("%v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches",
+			done.DigestMismatch))
 	}
 	if done.ClockJump != nil {
-		fmt.Fprintf(errs, "warning: %v\n", done.ClockJump)
+		all = append(all, done.ClockJump.String())
+	}
+	return all
+}
+
+func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
+	for _, w := range restoreWarnings(done) {
+		fmt.Fprintln(errs, "warning:", w)
 	}
 }
 
-func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
-	if fmt.Fprintf(out, "The znodes are as they were at %s.", done.Time.Local().Format(timeLayout)); done.BackupEndsBeforeTarget {
-		fmt.Fprint(out, " The backup has nothing later.")
-	}
-	if fmt.Fprintln(out); done.DigestVerified {
+func printRestoredPoint(out io.Writer, done *backup.RestoreResult) {
+	fmt.Fprintf(out, "The znodes are as they were at %s.\n", done.Time.Local().Format(timeLayout))
+	if done.DigestVerified {
 		fmt.Fprintln(out, "The znodes match the digest that the server had at this zxid.")
+	}
+	if done.Timeline > 0 {
+		fmt.Fprintf(out, "Timeline: %d\n", done.Timeline)
 	}
 }
 
@@ -174,7 +214,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		return nil
 	}
 	fmt.Fprintf(out, "%s has the backup of zxid %s: %d znodes.\n", cfg.DataDir, done.Zxid, done.Znodes)
-	printRestoredTime(out, done)
+	printRestoredPoint(out, done)
 	printAside(out, done.PreviousDataDirs)
 	if done.UndoDir != "" {
 		again, each := "stop the server, run this, and start it", ""

@@ -53,11 +53,12 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 		}
 		create(t, c, fmt.Sprintf("/n%d", i), wire.ModePersistent)
 	}
+	end := time.Now()
 	expect(t, 0, "transactions were added", "backup", configOf(s), "--to", to)
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	for when, want := range map[time.Time]int{time.Now(): writes, between: writes / 2} {
+	for when, want := range map[time.Time]int{end: writes, between: writes / 2} {
 		status, out, errs := command(t, "restore", configOf(s), "--from", to, "--replace", "--time", when.Format("2006-01-02 15:04:05.000"))
 		if status != 0 || !strings.Contains(errs, "the leader's clock had jumped") {
 			t.Fatalf("got status %d, %s%s; want 0 and a warning about the clock jump", status, out, errs)

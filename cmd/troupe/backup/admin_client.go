@@ -30,6 +30,10 @@ type source struct {
 	client http.Client
 	// remote means that the server runs on another machine, where its dataDir may have another path.
 	remote bool
+	// quorumAddress is where another member can be reached if its admin port cannot; "" for the zoo.cfg's own server.
+	quorumAddress string
+	tunneled      bool // requests go through the quorum port
+	sharesPort    bool // the admin port belongs to another server on the same machine
 
 	kerberosHeader func(of *config.Config, server string) (string, error) // returns a Kerberos Authorization header; may be nil
 	usesKerberos   bool                                                   // requests carry a Kerberos ticket
@@ -43,13 +47,12 @@ type source struct {
 
 	checkTimeout time.Duration // how long the server may take to identify itself; 0 for the default
 
-	verified bool   // the server has proved its identity, by TLS or its local socket
-	reached  bool   // the server has answered, and is the expected one
-	syncErr  error  // why the server could not be synced with its leader
-	end      func() // closes the client session that synced the server with its leader
-	list     string
-	// clockAhead is how far this machine's clock is ahead of the server's; 0 if that is less than maxClockSkew.
-	clockAhead time.Duration
+	verified bool // the server has proved its identity, by TLS or its local socket
+
+	barrier      *barrier  // nil until connect has succeeded
+	connectErr   error     // why connect has failed
+	closeSession func()    // closes the client session that has synced a server of an earlier release; may be nil
+	serverTime   time.Time // the server's clock at its last response
 }
 
 const (
@@ -70,7 +73,7 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	}
 	scheme, credential, _ := strings.Cut(cmp.Or(o.Auth, "ip"), ":")
 	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), kerberosHeader: o.KerberosHeader, certificate: o.TLS}
-	if o.Continuous {
+	if o.Interval > 0 {
 		s.checkTimeout = dialTimeout
 	}
 	if ip := net.ParseIP(s.host); s.host == "" || ip != nil && ip.IsUnspecified() {
@@ -121,7 +124,8 @@ func (s *source) useClientCert() (bool, error) {
 // verifyServer ensures that no impostor receives the password. A local server is reached through its Unix socket; a
 // remote one must present a certificate.
 func (s *source) verifyServer(ctx context.Context) error {
-	if s.verified = strings.HasPrefix(s.url, "https:"); s.remote || s.usesClientCert || s.cfg.DataDir == "" {
+	s.verified = strings.HasPrefix(s.url, "https:")
+	if s.remote || s.usesClientCert || s.cfg.DataDir == "" {
 		return nil
 	}
 	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
@@ -211,7 +215,7 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 	}
 	r, err := s.send(q)
 	if err != nil {
-		return nil, fmt.Errorf("the admin server does not answer: %w", err)
+		return nil, &unavailableError{fmt.Errorf("the admin server does not answer: %w", err)}
 	}
 	refused := r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden
 	if nonce := r.Header.Get(challenge.NonceHeader); nonce != "" {
@@ -230,7 +234,9 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 			return s.authenticated(ctx, command)
 		}
 	}
-	s.compareClocks(r.Header.Get("Date"))
+	if date, err := http.ParseTime(r.Header.Get("Date")); err == nil {
+		s.serverTime = date
+	}
 	if r.StatusCode == http.StatusOK {
 		return r, nil
 	}
@@ -251,23 +257,13 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 		return nil, &authError{fmt.Errorf("%s: %s; --auth needs an identity with all permissions on /, as in digest:super:PASSWORD", q.URL, why)}
 	case r.StatusCode == http.StatusTooManyRequests && r.Header.Get("Retry-After") == "":
 		return nil, &busyError{fmt.Errorf("%s: %s", q.URL, why)}
+	case r.StatusCode == http.StatusServiceUnavailable && answer.Error != "" && !strings.HasPrefix(why, "admin."):
+		return nil, &unavailableError{fmt.Errorf("%s: %s", q.URL, why)}
 	case r.StatusCode == http.StatusGone:
-		return nil, &logGapError{"this server's transaction log does not reach back to the last backup"}
+		return nil, &logGapError{why: "this server's transaction log does not reach back to the last backup"}
 	}
 	return nil, fmt.Errorf("%s: %s", q.URL, why)
 }
-
-// compareClocks compares this machine's clock with a response's Date header.
-func (s *source) compareClocks(date string) {
-	at, err := http.ParseTime(date)
-	if s.clockAhead = time.Since(at); err != nil || s.clockAhead < maxClockSkew {
-		s.clockAhead = 0
-	}
-}
-
-// toServerTime converts a local time to the server's clock, if the two clocks differ by more than maxClockSkew. A local
-// clock that is ahead would make retention delete too much.
-func (s *source) toServerTime(t time.Time) time.Time { return t.Add(-s.clockAhead) }
 
 // send sends a request and honours Retry-After, with which the server throttles an address after wrong passwords.
 func (s *source) send(q *http.Request) (*http.Response, error) {
@@ -303,7 +299,7 @@ func (s *source) ask(ctx context.Context, command string, answer any) error {
 		err = errors.Join(json.Unmarshal(b, &failed), json.Unmarshal(b, answer))
 	}
 	if err == nil && failed.Error != "" { // a server that does not serve clients says so with status 200
-		err = fmt.Errorf("cannot back up from this server: %s; run 'troupe status' on the server for the reason", failed.Error)
+		err = &unavailableError{fmt.Errorf("cannot back up from this server: %s; run 'troupe status' on the server for the reason", failed.Error)}
 	}
 	if err != nil {
 		return fmt.Errorf("%s/%s: %w", s.url, command, err)

@@ -12,7 +12,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -22,6 +21,7 @@ func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 	for dir, paths := range map[string]map[Zxid]string{
 		"format1": {9: "/old /old/a"},
 		"format2": {9: "/old /old/a", 10: "/old /old/a", 11: "/new /old /old/a", 12: "/new /old /old/a"},
+		"format3": {5: "/old", 8: "/old /old/a", 0xb: "/b /old /old/a", 0x11: "/b /c /new /old /old/a"},
 	} {
 		dir = filepath.Join("testdata", dir)
 		m, err := read(directory(dir))
@@ -88,30 +88,14 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 	}
 }
 
-func TestRead_RefusesTruncatedManifest(t *testing.T) {
-	dir, _ := sampleBackup(t)
-	path := filepath.Join(dir, manifestFile)
-	whole, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for n := 0; n < len(whole)-2; n += 17 {
-		if err := os.WriteFile(path, whole[:n], 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := read(directory(dir)); err == nil || !strings.Contains(err.Error(), "is damaged") {
-			t.Fatalf("manifest cut to %d bytes: got %v, want an error that says it is damaged", n, err)
-		}
-	}
-}
-
 // gapped returns a backup manifest with snapshots at 0x10, 0x40 and 0x50, and logs that lack the zxids between 0x20 and
 // 0x40.
 func gapped() *Manifest {
 	at := func(minute int) time.Time { return time.Date(2026, 3, 1, 12, minute, 0, 0, time.UTC) }
 	return &Manifest{Time: at(50), Zxid: 0x60,
 		Snapshots: []SnapshotFile{{Zxid: 0x10, Time: at(10), LastTxnMillis: at(9).UnixMilli()}, {Zxid: 0x40, Time: at(40)}, {Zxid: 0x50, Time: at(45)}},
-		Logs:      []LogFile{{AfterZxid: 0x10, LastZxid: 0x20, MaxTxnMillis: at(15).UnixMilli(), Time: at(20)}, {AfterZxid: 0x40, LastZxid: 0x60, MaxTxnMillis: at(49).UnixMilli(), Time: at(50)}}}
+		Logs: []LogFile{{AfterZxid: 0x10, LastZxid: 0x20, MinTxnMillis: at(11).UnixMilli(), MaxTxnMillis: at(15).UnixMilli(), Time: at(20)},
+			{AfterZxid: 0x40, LastZxid: 0x60, MinTxnMillis: at(41).UnixMilli(), MaxTxnMillis: at(49).UnixMilli(), Time: at(50)}}}
 }
 
 // A restore starts from the nearest snapshot before the target zxid. A zxid in a gap of the log is refused.
@@ -243,10 +227,15 @@ func TestFindTxnID_IgnoresSnapshotsAfterGivenZxid(t *testing.T) {
 	}
 }
 
+// allFilesExist is a storage in which every file exists, and is empty.
+type allFilesExist struct{ storage }
+
+func (allFilesExist) size(string) (int64, error) { return 0, nil }
+
 // With a retention of 20 minutes, pruning keeps the files needed to restore that period, and a new snapshot is due
 // after 10 minutes.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
-	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped()}
+	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped(), dir: allFilesExist{}}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
 	if !k.snapshotDue(now) || k.snapshotDue(now.Add(-10*time.Minute)) {
 		t.Error("another snapshot is not due after half of the time")
@@ -270,47 +259,5 @@ func TestSource_ReportsUnavailableServer(t *testing.T) {
 	err := (&source{url: server.URL, cfg: &config.Config{ClientPort: 2181}}).check(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "not currently serving requests; run 'troupe status'") {
 		t.Error(err)
-	}
-}
-
-// TestBackup_RefusesSnapshotOfAnotherEnsemble: a snapshot without a znode in common with the earlier one is refused.
-func TestBackup_RefusesSnapshotOfAnotherEnsemble(t *testing.T) {
-	for later, same := range map[wire.Zxid]bool{0: true, 1: false} {
-		dir, m := sampleBackup(t)
-		var old *schema.Znode
-		if err := m.Snapshots[0].scan(directory(dir), func(path string, z *schema.Znode) {
-			if path == "/old" {
-				old = z
-			}
-		}); err != nil || old == nil {
-			t.Fatalf("got %v, %v, want the znode /old", old, err)
-		}
-		next := *old
-		next.Czxid += later
-		s := SnapshotFile{Zxid: 0x20}
-		f, err := os.Create(filepath.Join(dir, snapshotName(s.Zxid)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		all := func(yield func(string, *schema.Znode) bool) {
-			_ = yield("/", &schema.Znode{ACL: &wire.OpenACL}) && yield("/old", &next)
-		}
-		if err := errors.Join(zookeeper.WriteSnapshot(f, &zookeeper.SnapshotContent{Zxid: wire.Zxid(s.Zxid), Nodes: all}), f.Close()); err != nil {
-			t.Fatal(err)
-		}
-		whole, err := os.Open(f.Name())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.FileEntry, err = putFile(directory(dir), snapshotName(s.Zxid)+".copy", whole); err != nil {
-			t.Fatal(err)
-		}
-		s.File = snapshotName(s.Zxid)
-		m.Snapshots = append(m.Snapshots, s)
-		err = (&run{Options: Options{Destination: dir}, dir: directory(dir), m: m}).sameEnsemble()
-		if same != (err == nil) || err != nil && !strings.Contains(err.Error(), "belongs to another ensemble") {
-			t.Errorf("znode created at %v: got %v, want the same ensemble: %t", next.Czxid, err, same)
-		}
-		_ = whole.Close()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/takeover"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -28,6 +29,7 @@ type existingData struct {
 	znodes  fingerprints
 
 	clusterIDs []string // cluster ids of the ensembles that the server has belonged to
+	lineage    []string // see lineageOf
 
 	membership string // the active membership, if a reconfig has changed it
 	version    wire.Zxid
@@ -59,6 +61,7 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 			p.readErr = err
 			break
 		}
+		p.lineage, p.readErr = lineageOf(cfg, s.ClusterIDs)
 		p.at = s.Tree.AppliedZxid()
 		p.membership, p.version = s.Tree.Membership()
 		node, _ := s.Tree.Lookup(znode.ConfigPath)
@@ -73,20 +76,37 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 	return p, nil
 }
 
+// lineageOf returns the ids of the ensembles that a stopped server's data descend from or have replaced, followed by the
+// id of the data themselves. The second argument has the ids that the server has belonged to.
+func lineageOf(cfg *config.Config, clusterIDs []string) ([]string, error) {
+	record, err := metadata.LoadRestoreRecord(cfg.DataDir, nil)
+	if err != nil {
+		return nil, err
+	}
+	state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, unlocked.New().Options())
+	if err != nil {
+		return nil, err
+	}
+	own, err := log.LineageID()
+	return mergeIDs(record.Ancestors, clusterIDs, []string{own}), errors.Join(err, log.Close(), state.Close())
+}
+
 // checkReplaceable returns an error if the restore must not replace the server's data: they belong to another ensemble,
-// or the user has not passed --replace. A nil tree skips the ensemble check.
-func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znode.Tree, replace bool) error {
+// or the user has not passed --replace.
+func (r *restore) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool) error {
+	p, zxid, at := r.existingData, rebuilt.Zxid, r.done.Time
 	if !p.hasData {
 		return nil
 	}
 	what := fmt.Sprintf("%s has data that cannot be read (%v)", p.cfg.DataDir, p.readErr)
 	if p.readErr == nil {
-		other, err := p.unrelated(tree)
+		other, err := r.isUnrelated(rebuilt.Restorer.TreeAt(zxid))
 		if err != nil {
 			return err
 		}
 		if other {
-			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: they have no znode in common. To restore the backup anyway, move the existing data away first", p.cfg.DataDir)
+			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: neither descends from the other, "+
+				"and they have no znode in common. To restore the backup anyway, move the existing data away first", p.cfg.DataDir)
 		}
 		what = fmt.Sprintf("%s has data, at zxid %v", p.cfg.DataDir, p.at)
 		if zxid < p.at {
@@ -99,39 +119,44 @@ func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znod
 	return fmt.Errorf("%s. Nothing was changed; pass --replace to move the existing data aside and restore the backup", what)
 }
 
-// unrelated reports whether the backup is from another ensemble. That is so if both trees have client-created znodes
-// but share none, and the server's WAL lacks the request that created the backup's newest znode.
-func (p *existingData) unrelated(backup *znode.Tree) (bool, error) {
-	if backup == nil {
+// isUnrelated reports whether the server has client-created znodes, and nothing shows that the restored tree comes from
+// the same ensemble: neither a cluster id, nor a znode that both have, nor a transaction in the server's WAL.
+func (r *restore) isUnrelated(restored *znode.Tree) (bool, error) {
+	p := r.existingData
+	if r.fromOwnData() || len(p.znodes) == 0 || sharesID(p.lineage, r.lineage) {
 		return false, nil
 	}
-	var newest *schema.Znode
-	for path, z := range backup.All() {
+	var newest TxnID
+	for path, z := range restored.All() {
 		if !isClientZnode(path, z) {
 			continue
 		}
 		if p.znodes.has(path, z) {
 			return false, nil
 		}
-		if newest == nil || z.Czxid > newest.Czxid {
-			newest = z
+		if Zxid(z.Czxid) > newest.Zxid {
+			newest = TxnID{Zxid(z.Czxid), z.Ctime}
 		}
 	}
-	if newest == nil || len(p.znodes) == 0 {
-		return false, nil
+	for _, id := range []*TxnID{&newest, r.lastTxn} {
+		if id == nil || id.Zxid == 0 {
+			continue
+		}
+		if logged, err := p.inLog(*id); logged || err != nil {
+			return false, err
+		}
 	}
-	logged, err := p.inLog(newest)
-	return !logged, err
+	return true, nil
 }
 
-// inLog reports whether the server's WAL contains the request that created z.
-func (p *existingData) inLog(z *schema.Znode) (found bool, err error) {
+// inLog reports whether the server's WAL contains a transaction.
+func (p *existingData) inLog(id TxnID) (found bool, err error) {
 	state, log, _, err := persistence.Open(p.cfg.DataDir, p.cfg.DataLogDir, unlocked.New().Options())
 	if err != nil {
 		return false, err
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	entries, err := log.Read(z.Czxid, 1)
+	entries, err := log.Read(wire.Zxid(id.Zxid), 1)
 	if errors.Is(err, persistence.ErrLogTrimmed) || err == nil && len(entries) == 0 {
 		return false, nil
 	}
@@ -139,5 +164,5 @@ func (p *existingData) inLog(z *schema.Znode) (found bool, err error) {
 		return false, err
 	}
 	r, err := schema.UnpackRecord(entries[0].Data)
-	return err == nil && r.Zxid == z.Czxid && r.Time == z.Ctime, err
+	return err == nil && id == TxnID{Zxid(r.Zxid), r.Time}, err
 }

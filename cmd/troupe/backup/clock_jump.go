@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxClockSkew is how far the clocks of the servers and the backup's machine may differ before one counts as wrong.
+	// maxClockSkew is how far the time of a log that an earlier release has written may be off, for skipping the next log.
 	maxClockSkew = time.Hour
 	// toleratedJump is the largest backward step between two leaders' clocks that is not reported, in milliseconds.
 	toleratedJump = 1000
@@ -56,14 +56,13 @@ func (j *ClockJump) String() string {
 		j.FirstZxid, j.LastZxid, form(j.LastTxnTime), than, are)
 }
 
-// begin starts the search at a snapshot whose last transaction is p. The second argument is how many milliseconds p's
-// timestamp lies after the time at which the backup's machine copied the snapshot.
-func (c *timeSearch) begin(p point, ahead int64) {
+// begin starts the search at a snapshot whose last transaction is p.
+func (c *timeSearch) begin(p point) {
 	if p.time <= c.until {
 		c.kept = p
 		return
 	}
-	c.begun, c.end, c.forwardJump = p, p, max(ahead, 0)
+	c.begun, c.end = p, p
 }
 
 // add passes the next transaction in zxid order to the search.
@@ -107,20 +106,13 @@ func (c *timeSearch) note(first, last point, ahead bool, by int64) {
 	}
 }
 
-// finish ends the search, and reports whether any transactions follow the one found. The argument is a lower bound, by
-// the backup machine's clock, for the commit time of all transactions that the search has not seen.
-func (c *timeSearch) finish(next int64) (later bool) {
+// finish ends the search, and reports whether any transactions follow the one found. The argument is the time at which
+// the transactions have ended according to another clock. The result is uncertain if the leader's clock has jumped
+// forward right after the transaction found, and was still that far ahead of the other clock at the end.
+func (c *timeSearch) finish(next int64) (later, uncertain bool) {
 	c.settle(next)
-	if c.end.zxid == 0 {
-		return false
-	}
-	down := c.end.time - next
-	if c.until >= next+maxClockSkew.Milliseconds() || c.until >= next && down > maxClockSkew.Milliseconds() && c.forwardJump >= down/2 {
-		c.note(c.begun, c.end, true, down)
-		c.kept, c.end = c.end, point{}
-		return false
-	}
-	return true
+	ahead := c.end.time - next
+	return c.end.zxid != 0, c.end.zxid != 0 && ahead > clockTolerance.Milliseconds() && c.forwardJump >= ahead/2
 }
 
 // maxBackupInterval is the longest gap between two backups that counts toward a snapshot's age, unless Options.Retention is

@@ -26,7 +26,7 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 		"ahead for longer than it was":  {"10 1451 1452 1453 1454 15 16", 17, 17, 7, false, "0x2-0x5 ahead"},
 		"ten minutes ahead, then idle":  {"10 11 22 13 14", 500, 15, 5, false, "0x3-0x3 ahead"},
 		"ahead twice":                   {"10 1451 12 13 1454 15 16", 17, 15, 6, true, "0x2-0x2 ahead"},
-		"ahead at the end":              {"10 11 12 1453", 14, 15, 4, false, "0x4-0x4 ahead"},
+		"ahead at the end":              {"10 11 12 1453", 14, 15, 3, true, "uncertain"},
 		"ahead in the snapshot":         {"1450 11 12 13", 14, 12, 3, true, "0x1-0x1 ahead"},
 		"a day behind":                  {"1510 1511 1512 1513 74 1515 1516", 1517, 1512, 3, true, "0x5-0x5 behind"},
 		"a day behind, at the end":      {"1510 1511 1512 1513 74", 1517, 1512, 3, true, "0x5-0x5 behind"},
@@ -43,12 +43,13 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 				t.Fatal(err)
 			}
 			if p := (point{Zxid(i + 1), minute * 60_000}); i == 0 {
-				f.begin(p, p.time-10*60_000)
+				f.begin(p)
 			} else {
 				f.add(p)
 			}
 		}
-		later, jump := f.finish(c.next*60_000), ""
+		later, uncertain := f.finish(c.next * 60_000)
+		jump := map[bool]string{true: "uncertain"}[uncertain]
 		if f.jump.jumpMillis > 0 {
 			jump = fmt.Sprintf("%v-%v %s", f.jump.FirstZxid, f.jump.LastZxid, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
 		}

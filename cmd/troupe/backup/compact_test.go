@@ -21,7 +21,8 @@ import (
 func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	k := &run{Options: Options{Retention: keep, Continuous: true}, m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
+	k := &run{Options: Options{Retention: keep, Interval: every}, dir: allFilesExist{},
+		m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
 	m, limit, written, rewritten := k.m, 0, int64(0), int64(0)
 	for range 40 * 24 * time.Hour / every {
 		now, written = now.Add(every), written+logBytes
@@ -45,18 +46,24 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	}
 }
 
+// emptyTransactionLog writes a log with one transaction that changes nothing.
+func emptyTransactionLog(t *testing.T, dir storage, zxid Zxid, at time.Time) LogFile {
+	r := &schema.Record{Zxid: wire.Zxid(zxid), ClusterVersion: schema.ClusterVersionFirst, Op: wire.OpNewEpoch, Time: at.UnixMilli()}
+	content := wal.AppendBackupRecord(nil, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, r)})
+	entry, err := putFile(dir, logName(zxid-1), bytes.NewReader(content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := LogFile{FileEntry: entry, AfterZxid: zxid - 1}
+	l.add(r)
+	return l
+}
+
 // manyLogs returns a copy of the sample backup, extended with enough one-transaction log files to trigger a merge.
 func manyLogs(t *testing.T) (directory, *Manifest) {
 	path, m := sampleBackup(t)
 	for range mergeFiles {
-		r := &schema.Record{Zxid: wire.Zxid(m.last() + 1), ClusterVersion: schema.ClusterVersionFirst, Op: wire.OpNewEpoch}
-		l := LogFile{AfterZxid: m.last(), LastZxid: Zxid(r.Zxid), Time: m.Time}
-		var err error
-		content := wal.AppendBackupRecord(nil, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, r)})
-		if l.FileEntry, err = putFile(directory(path), logName(l.AfterZxid), bytes.NewReader(content)); err != nil {
-			t.Fatal(err)
-		}
-		m.Logs = append(m.Logs, l)
+		m.Logs = append(m.Logs, emptyTransactionLog(t, directory(path), m.last()+1, m.Time))
 	}
 	if err := m.store(directory(path)); err != nil {
 		t.Fatal(err)
@@ -70,7 +77,8 @@ func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := m.compact(dir); n != mergeFiles || err != nil || m.clear(dir) != nil {
+	m, n, err := m.compact(dir, m.uniqueName(""))
+	if n != mergeFiles || err != nil || m.clear(dir) != nil {
 		t.Fatalf("merged %d files, %v; want %d", n, err, mergeFiles)
 	}
 	if files, _ := dir.list(logDir + "/"); len(files) != 2 || m.Format != format {
@@ -91,7 +99,8 @@ func TestCompaction_DamagedLogFileIsReportedAndForcesNewSnapshot(t *testing.T) {
 	if err := corruptFile(dir.path(name)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := m.compact(dir); err == nil || !strings.Contains(err.Error(), name) {
+	m, _, err := m.compact(dir, m.uniqueName(""))
+	if err == nil || !strings.Contains(err.Error(), name) {
 		t.Errorf("merge: got %v, want damage in %s", err, name)
 	}
 	r, err := (&Store{storage: dir}).ListRanges()

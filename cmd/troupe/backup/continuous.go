@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"net/http"
 	"time"
@@ -15,9 +16,11 @@ import (
 type Scheduler struct {
 	every time.Duration
 	log   zerolog.Logger
+	store *Store // nil until it has been opened
 
 	registry       *prometheus.Registry
 	lastSuccess    prometheus.Gauge
+	hasLastSuccess bool
 	failures, gaps prometheus.Counter
 }
 
@@ -43,56 +46,105 @@ func (c *Scheduler) Handler() http.Handler {
 	return mux
 }
 
-// Run calls the take function once per interval until ctx ends. After a failure it retries sooner, with an exponential
-// backoff up to the interval.
-func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Context) (*Result, error)) {
-	c.log.Info().Str("code", "backup_started").Stringer("to", store).Dur("every_ms", c.every).Msg("continuous backup started")
-	if m, err := read(store); err == nil { // initialize the last-success metric from the existing backup, so that it survives a restart
-		c.lastSuccess.Set(float64(m.Time.Unix()))
-	}
-	for backoff := time.Second; ; {
+// startGrace is how long after its start a continuous backup waits for the servers without reporting a failure. A backup
+// usually starts together with its server.
+const startGrace = 2 * time.Minute
+
+// Run takes a backup once per interval until ctx ends. After a failure it retries sooner, with an exponential backoff up to
+// the interval. It calls open until that succeeds, so that a wrong setting raises an alert like any other failure.
+func (c *Scheduler) Run(ctx context.Context, location string, open func() (*Store, error), take func(context.Context, *Store) (*Result, error)) {
+	c.log.Info().Str("code", "backup_started").Str("to", location).Dur("every_ms", c.every).Msg("continuous backup started")
+	defer func() { c.log.Info().Str("code", "backup_stopped").Msg("continuous backup stopped") }()
+	graceEnds, backoff := time.Now().Add(startGrace), time.Second
+	for {
 		began := time.Now()
-		done, err := take(ctx)
+		done, err := c.takeOne(ctx, open, take)
 		if ctx.Err() != nil {
-			break
+			return
 		}
-		wait := c.every - rand.N(c.every/10+1) - time.Since(began) // random jitter keeps concurrent backup processes from colliding repeatedly
-		if err != nil {
-			c.failures.Inc()
+		took := time.Since(began)
+		wait := c.every - rand.N(c.every/10+1) - took // random jitter keeps concurrent backup processes from colliding repeatedly
+		if err == nil {
+			graceEnds, backoff = time.Time{}, time.Second
+			c.report(done, took)
+		} else {
 			// Wait at least as long as the failed attempt took, so that repeated snapshot copies do not keep a server
 			// busy.
-			wait, backoff = max(min(backoff, c.every), min(time.Since(began), c.every)), min(2*backoff, c.every)
-			c.log.Error().Str("code", "backup_failed").Err(err).Dur("retry_ms", wait).Msg("backup failed")
-		} else {
-			backoff = time.Second
-			c.lastSuccess.Set(float64(began.Unix()))
-			c.report(done, time.Since(began))
+			wait, backoff = min(max(backoff, took), c.every), min(2*backoff, c.every)
+			c.reportFailure(err, wait, began.Before(graceEnds))
 		}
 		select {
 		case <-ctx.Done():
+			return
 		case <-time.After(wait):
-			continue
 		}
-		break
 	}
-	c.log.Info().Str("code", "backup_stopped").Msg("continuous backup stopped")
+}
+
+// takeOne takes a backup, and updates the last-success metric. Until the first success, that metric comes from the
+// existing backup, so that it survives a restart.
+func (c *Scheduler) takeOne(ctx context.Context, open func() (*Store, error), take func(context.Context, *Store) (*Result, error)) (*Result, error) {
+	if c.store == nil {
+		store, err := open()
+		if err != nil {
+			return nil, err
+		}
+		c.store = store
+		c.setLastSuccess(store.knownCoverage())
+	}
+	done, err := take(ctx, c.store)
+	if err == nil {
+		c.setLastSuccess(done.Time)
+	} else if !c.hasLastSuccess {
+		c.setLastSuccess(c.store.writer.coveredUntil)
+	}
+	return done, err
+}
+
+func (c *Scheduler) setLastSuccess(t time.Time) {
+	if !t.IsZero() {
+		c.hasLastSuccess = true
+		c.lastSuccess.Set(float64(t.Unix()))
+	}
+}
+
+func (c *Scheduler) reportFailure(err error, wait time.Duration, starting bool) {
+	_, unavailable := errors.AsType[*unavailableError](err)
+	unconfirmed := errors.Is(err, errUnconfirmed)
+	if starting && (unavailable || unconfirmed) {
+		c.log.Info().Str("code", "backup_waiting").Str("reason", err.Error()).Dur("retry_ms", wait).Msg("waiting for the ensemble to start")
+		return
+	}
+	if unconfirmed {
+		c.log.Warn().Str("code", "backup_stale_source").Msg("the backup lacks the latest writes: no server that it can reach is part of a quorum")
+	}
+	c.failures.Inc()
+	c.log.Error().Str("code", "backup_failed").Err(err).Dur("retry_ms", wait).Msg("backup failed")
 }
 
 func (c *Scheduler) report(r *Result, took time.Duration) {
 	if r.LogGapReason != "" {
 		c.gaps.Inc()
-		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).Msg("an incremental backup was not possible, so a full snapshot was taken instead; some earlier points in time may not be restorable")
+		c.log.Warn().Str("code", "backup_gap").Str("reason", r.LogGapReason).
+			Msg("an incremental backup was not possible, so a full snapshot was taken instead; some earlier points in time may not be restorable")
 	}
-	if r.SyncErr != nil {
-		c.log.Warn().Str("code", "backup_stale_source").Err(r.SyncErr).Msg("the backup may lack the latest writes: the server could not sync with its leader")
+	if r.StartedTimeline {
+		c.log.Warn().Str("code", "backup_timeline_started").Int("timeline", r.Timeline).
+			Msg("this ensemble was restored or copied from the one in the backup, and is backed up in a timeline of its own")
+	}
+	if r.RebuiltBecause != "" {
+		c.log.Warn().Str("code", "backup_manifest_rebuilt").Str("reason", r.RebuiltBecause).Msg("the backup's manifest was rebuilt from its other files")
 	}
 	if r.CleanupErr != nil {
-		c.log.Warn().Str("code", "backup_cleanup_failed").Err(r.CleanupErr).Msg("the backup is complete, but older backup files could not be merged or removed")
+		c.log.Warn().Str("code", "backup_cleanup_failed").Err(r.CleanupErr).
+			Msg("the backup is complete, but older backup files could not be merged or removed")
 	}
-	if r.LocalClockAhead > 0 {
-		c.log.Warn().Str("code", "backup_clock_skew").Dur("ahead_ms", r.LocalClockAhead).Msg("this machine's clock is ahead of the server's, so the backup uses the server's time")
+	if r.LocalClockAhead != 0 {
+		c.log.Warn().Str("code", "backup_clock_skew").Dur("ahead_ms", r.LocalClockAhead).
+			Msg("this machine's clock differs from the leader's; the backup uses the leader's time")
 	}
-	e := c.log.Info().Str("code", "backup_published").Stringer("zxid", r.Zxid).Int("transactions", r.AddedTransactions).Int64("bytes", r.Bytes).Bool("snapshot", r.CopiedSnapshot).
+	e := c.log.Info().Str("code", "backup_published").Int("timeline", r.Timeline).Stringer("zxid", r.Zxid).Int("transactions", r.AddedTransactions).
+		Int64("bytes", r.Bytes).Bool("snapshot", r.CopiedSnapshot).
 		Int("merged", r.MergedLogs).Int("removed", r.PrunedFiles).Dur("took_ms", took)
 	if r.FailedSources != "" {
 		e.Str("from", r.Source).Str("skipped", r.FailedSources)

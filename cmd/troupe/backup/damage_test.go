@@ -52,6 +52,8 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 		w.Header().Set("last_zxid", r.Zxid.String())
 		answer := []byte(`{"client_port":2181,"current_config":{},"error":null}`)
 		switch filepath.Base(q.URL.Path) {
+		case "backup_barrier":
+			answer = []byte(`{"error":"Unknown command: backup_barrier"}`)
 		case "snapshot":
 			answer = snapshot.Bytes()
 		case "transactions":

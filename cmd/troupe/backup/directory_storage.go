@@ -26,16 +26,70 @@ func (d directory) path(name string) string { return filepath.Join(string(d), na
 
 func (d directory) exclusive() bool { return true }
 
+func (d directory) prepareWriting() error { return nil }
+
+func (d directory) abortUploads(func(string) bool) error { return nil }
+
+func (d directory) sub(name string) storage { return directory(d.path(name)) }
+
+func (d directory) laterTimelines() ([]int, error) {
+	entries, err := os.ReadDir(d.path(timelinesDir))
+	if isMissing(err) {
+		return nil, nil
+	}
+	var names []string
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return timelineNumbers(names), err
+}
+
 func (d directory) manifest() ([]byte, string, error) {
-	content, err := os.ReadFile(d.path(manifestFile))
+	content, err := d.readManifest(manifestFile)
 	return content, "", err
 }
+
+func (d directory) manifestCopy() ([]byte, error) { return d.readManifest(manifestCopyFile) }
+
+func (d directory) readManifest(name string) ([]byte, error) {
+	f, size, err := d.openRegular(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return readManifestText(d.path(name), f, size)
+}
+
+// openRegular opens a file, and refuses a pipe or a device, from which reading might never end.
+func (d directory) openRegular(name string) (f *os.File, size int64, err error) {
+	if f, err = os.OpenFile(d.path(name), os.O_RDONLY|unix.O_NONBLOCK, 0); err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = &fs.PathError{Op: "read", Path: f.Name(), Err: errors.New("not a regular file")}
+	}
+	if err != nil {
+		return nil, 0, errors.Join(err, f.Close())
+	}
+	return f, info.Size(), nil
+}
+
+func (d directory) putManifestCopy(content []byte) error { return d.replace(manifestCopyFile, content) }
+
+func (d directory) removeManifest() error { return os.RemoveAll(string(d)) }
 
 func (d directory) publish(content []byte, _ string) (string, error) {
 	return "", d.replace(manifestFile, content)
 }
 
-func (d directory) open(name string) (io.ReadCloser, error) { return os.Open(d.path(name)) }
+func (d directory) open(name string) (io.ReadCloser, error) {
+	f, _, err := d.openRegular(name)
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
 
 func (d directory) size(name string) (int64, error) {
 	at, err := os.Stat(d.path(name))
@@ -85,18 +139,51 @@ func write(path string, from io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// lockDir locks a directory against other backups until release is called. It does nothing on a file system without
-// flock.
-func lockDir(dir string) (release func(), err error) {
-	if err := unix.Access(dir, unix.W_OK); err != nil {
-		return nil, &fs.PathError{Op: "the backup is read-only", Path: dir, Err: err}
+// lockFile is the file whose lock excludes other writers.
+const lockFile = "backup.lock"
+
+// errLocked means that another backup is writing to a directory.
+var errLocked = errors.New("is in progress")
+
+// lock creates the directory, and locks it against other backups. NFS passes only the lock of a regular file on to its
+// server. Releases before 0.3.0 lock the directory itself, so lock takes both.
+func (d directory) lock() (unlock func(), err error) {
+	if err := durable.MkdirAll(string(d), 0o700); err != nil {
+		return nil, err
 	}
-	d, err := os.Open(dir)
+	if err := unix.Access(string(d), unix.W_OK); err != nil {
+		return nil, &fs.PathError{Op: "the backup is read-only", Path: string(d), Err: err}
+	}
+	dir, err := d.flock(string(d), os.O_RDONLY)
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		return nil, errors.Join(fmt.Errorf("another backup to %s is in progress", dir), d.Close())
+	file, err := d.flock(d.path(lockFile), os.O_RDWR|os.O_CREATE)
+	if err != nil {
+		return nil, errors.Join(err, dir.Close())
 	}
-	return func() { _ = d.Close() }, nil
+	return func() { _, _ = file.Close(), dir.Close() }, nil // nothing was written, so closing cannot lose data
+}
+
+// flock opens and locks a file. On a file system that has no locks at all, it only opens it.
+func (d directory) flock(path string, flags int) (*os.File, error) {
+	f, err := os.OpenFile(path, flags, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	switch {
+	case errors.Is(err, unix.EWOULDBLOCK), err == nil && wasUnlinked(f):
+		return nil, errors.Join(fmt.Errorf("another backup to %s %w", d, errLocked), f.Close())
+	case errors.Is(err, unix.ENOLCK) && flags != os.O_RDONLY: // the NFS server's lock service has failed
+		return nil, errors.Join(&fs.PathError{Op: "lock", Path: path, Err: err}, f.Close())
+	}
+	return f, nil
+}
+
+// wasUnlinked reports whether an open file no longer has its name, because a failed first backup has removed it.
+func wasUnlinked(f *os.File) bool {
+	opened, err := f.Stat()
+	named, gone := os.Stat(f.Name())
+	return isMissing(gone) || err == nil && gone == nil && !os.SameFile(opened, named)
 }

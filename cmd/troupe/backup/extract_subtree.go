@@ -1,12 +1,10 @@
 package backup
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"time"
 
@@ -241,42 +239,4 @@ func (x *extraction) gap(after *znode.Tree, what string) {
 			raise(n, z)
 		}
 	}
-}
-
-// tail fetches the transactions after the end of the backup from the running servers, and calls the callback for each.
-func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o Options, do func(*schema.Record) error) (err error) {
-	t := &run{Options: o, dir: dir, m: m}
-	if t.servers, err = newSources(cfg, &o); err != nil {
-		return err
-	}
-	defer t.close()
-	mark := m.LastTxn
-	if mark == nil {
-		if mark, err = m.findTxnID(dir, m.Zxid); err != nil {
-			return err
-		}
-	}
-	err = t.tryEachServer(ctx, func(ctx context.Context) error {
-		log, err := t.transactions(ctx, mark.Zxid, 0)
-		if err != nil {
-			return err
-		}
-		defer log.Close()
-		c := &logReader{in: bufio.NewReaderSize(log, 1<<20), mark: *mark, log: LogFile{LastZxid: m.Zxid}}
-		for err = c.skipKnown(); err == nil && Zxid(c.at) < log.upto; {
-			var r *schema.Record
-			if r, _, err = readRecord(c.in, c.at); err == nil {
-				c.at, err = r.Zxid, do(r)
-			}
-		}
-		if err == io.EOF {
-			err = io.ErrUnexpectedEOF
-		}
-		return err
-	})
-	if IsAuthError(err) && o.Auth != "" {
-		o.Auth = "" // retry without the user's credentials, as the server's own OS user
-		return tail(ctx, dir, m, cfg, o, do)
-	}
-	return err
 }

@@ -2,25 +2,25 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 const (
 	manifestFile = "manifest.json"
+	// manifestCopyFile is written after each backup, and helps to rebuild a lost manifest.
+	manifestCopyFile = "manifest.copy.json"
 	// snapshotDir is the backup's subdirectory for snapshots. Its name is the one that Apache ZooKeeper expects.
 	snapshotDir = "version-2"
 	logDir      = "transactions"
@@ -29,12 +29,22 @@ const (
 	firstFormat = 1 // the backup is a single snapshot
 	listFormat  = 2 // lists of snapshots and logs, whose file names have no unique suffix
 	format      = 3
+	emptyFormat = 4 // a pending or expired timeline, which has no files
 )
 
-// Manifest lists the files of a backup. Its snapshots and logs are in the order of their zxids.
+// timelineState says whether a timeline has data.
+type timelineState string
+
+const (
+	stateActive  timelineState = ""
+	statePending timelineState = "pending" // its first snapshot is being copied
+	stateExpired timelineState = "expired" // retention has removed its files
+)
+
+// Manifest lists the files of one timeline of a backup. Its snapshots and logs are in the order of their zxids.
 type Manifest struct {
 	Format int       `json:"format"`
-	Time   time.Time `json:"time"` // the backup has every write acknowledged before this time
+	Time   time.Time `json:"time"` // the backup has every write acknowledged before this time, by the leader's clock
 	Zxid   Zxid      `json:"zxid"` // zxid of the newest transaction
 	// Voters maps the voters' server ids to their addresses. It is empty for a standalone server.
 	Voters map[string]string `json:"ensemble"`
@@ -53,8 +63,28 @@ type Manifest struct {
 	// LastTxn is the transaction that the next log must start with; nil if its timestamp is unknown.
 	LastTxn *TxnID `json:"mark,omitempty"`
 
-	version     string // the storage's version (ETag) of this manifest, for storage.publish
-	fallbackErr error  // set if a restore fell back from a damaged snapshot to an earlier one
+	State timelineState `json:"state,omitempty"`
+	// ClusterID identifies the ensemble that writes the timeline, and Ancestors those that its data descend from. Releases
+	// before 0.3.0 drop these and all following fields when they add to a backup.
+	ClusterID string    `json:"cluster_id,omitempty"`
+	Ancestors []string  `json:"ancestors,omitempty"`
+	Parent    int       `json:"parent,omitempty"` // the timeline that this one has branched off
+	Began     time.Time `json:"began,omitzero"`   // see Manifest.began
+	// Tenure is the leader at the last backup. It tells the ensemble from copies of its disks, which have the same id.
+	Tenure *Tenure `json:"tenure,omitempty"`
+	// LeaderAheadMillis is how far the leader's clock was ahead of the writer's at the last backup; 0 within clockTolerance.
+	LeaderAheadMillis int64 `json:"leader_ahead_ms,omitempty"`
+	// IntervalMillis and RetentionMillis are the writer's settings, which other writers respect.
+	IntervalMillis  int64 `json:"every_ms,omitempty"`
+	RetentionMillis int64 `json:"keep_ms,omitempty"`
+
+	Reservations []Reservation `json:"reservations,omitempty"`
+	// ExpiredLeases counts, for each kind of work, the reservations that have expired since that work last completed.
+	ExpiredLeases map[slowWork]int `json:"expired_leases,omitempty"`
+
+	rebuiltBecause string // why this manifest was rebuilt from the files; "" if it was read or has been published
+	version        string // the storage's version (ETag) of this manifest, for storage.publish
+	fallbackErr    error  // set if a restore fell back from a damaged snapshot to an earlier one
 }
 
 // FileEntry is the name, size and checksum of a file in a backup.
@@ -68,7 +98,7 @@ type FileEntry struct {
 type SnapshotFile struct {
 	FileEntry
 	Zxid Zxid      `json:"zxid"`
-	Time time.Time `json:"time"` // when the backup requested the snapshot
+	Time time.Time `json:"time"` // the snapshot has every write acknowledged before this time
 	// LastTxnMillis is the timestamp of the snapshot's last transaction, in Unix milliseconds; 0 if unknown.
 	LastTxnMillis int64 `json:"newest,omitempty"`
 	// Digest is the server's znode.Tree.DataDigest at Zxid, in hex; "" if the server did not report it.
@@ -81,10 +111,20 @@ type LogFile struct {
 	AfterZxid    Zxid      `json:"after"` // the zxid before its first transaction
 	LastZxid     Zxid      `json:"last"`
 	MaxTxnMillis int64     `json:"newest"`            // the highest transaction timestamp in the file, in Unix milliseconds
+	MinTxnMillis int64     `json:"oldest,omitempty"`  // the lowest one; 0 if it is unknown
 	Time         time.Time `json:"time"`              // no transaction after LastZxid was committed before this time
 	Digest       string    `json:"digest,omitempty"`  // data digest at LastZxid; see SnapshotFile.Digest
 	MergeLevel   int       `json:"level,omitempty"`   // how many merges the file's transactions have gone through
 	Damaged      bool      `json:"damaged,omitempty"` // a merge found that the file does not match its checksum
+}
+
+// add extends the entry of a log by the next transaction.
+func (l *LogFile) add(r *schema.Record) {
+	l.LastZxid = Zxid(r.Zxid)
+	if r.Time > 0 {
+		l.MaxTxnMillis, l.MinTxnMillis = max(l.MaxTxnMillis, r.Time), min(cmp.Or(l.MinTxnMillis, r.Time), r.Time)
+		l.Time = time.UnixMilli(r.Time).UTC()
+	}
 }
 
 // TxnID identifies a transaction by zxid and timestamp. The timestamp tells it apart from a transaction with the same
@@ -119,19 +159,11 @@ var uniqueSuffix = regexp.MustCompile(`\.(\d+)-[0-9a-f]{16}$`)
 // uniqueName returns a file name that no concurrent backup process uses. The name includes the next manifest's
 // generation number.
 //
-// Invariant: a file is first listed by the manifest whose generation is in its name, or never. So once that manifest or
-// a later one is published without the file, the file is garbage, even if it is still being uploaded. No clock is
-// needed.
+// Invariant: a file is first listed or reserved by the manifest whose generation is in its name, or never. So once that
+// manifest or a later one is published without the file and its reservation, the file is garbage, even if it is still
+// being uploaded. No clock is needed.
 func (m *Manifest) uniqueName(name string) string {
 	return fmt.Sprintf("%s.%d-%016x", name, m.Generation+1, rand.Uint64())
-}
-
-// newName returns the name for a new snapshot or log.
-func (m *Manifest) newName(dir storage, name string) string {
-	if dir.exclusive() {
-		return name
-	}
-	return m.uniqueName(name)
 }
 
 // generationOf returns the generation in a file's name, or 0.
@@ -146,79 +178,6 @@ func plainName(name string) string { return uniqueSuffix.ReplaceAllString(name, 
 
 func isBackupFile(name string) bool {
 	return strings.HasPrefix(name, snapshotDir+"/snapshot.") || strings.HasPrefix(name, logDir+"/after.")
-}
-
-// IsBackupDir reports whether a directory holds a backup.
-func IsBackupDir(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, manifestFile))
-	return err == nil
-}
-
-// read reads and checks a backup's manifest.
-func read(dir storage) (*Manifest, error) {
-	b, version, err := dir.manifest()
-	if errors.Is(err, fs.ErrNotExist) && !dir.exclusive() {
-		return nil, fmt.Errorf("%s %w: its manifest file %s is missing", dir, errNoBackup, manifestFile)
-	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return nil, noBackup(dir.String())
-	}
-	if err != nil {
-		return nil, err
-	}
-	m := &Manifest{version: version}
-	if err := json.Unmarshal(bytes.TrimPrefix(b, []byte("\ufeff")), m); err != nil { // an editor may have added a byte order mark
-		return nil, damaged(dir, "%s cannot be read: %v", manifestFile, err)
-	}
-	if m.Format > format {
-		return nil, fmt.Errorf("backup %s was written by a newer version: restore it with that release or a later one", dir)
-	}
-	if m.Format == firstFormat && m.FileEntry != nil {
-		m.Snapshots = []SnapshotFile{{FileEntry: *m.FileEntry, Zxid: m.Zxid, Time: m.Time, LastTxnMillis: m.LastTxnMillis, Digest: m.Digest}}
-	}
-	if m.Format < firstFormat || m.Time.IsZero() || !m.valid() {
-		return nil, damaged(dir, "%s was changed after it was written", manifestFile)
-	}
-	return m, nil
-}
-
-// superseded reports whether a later manifest has been published.
-func (m *Manifest) superseded(dir storage) bool {
-	now, err := read(dir)
-	return err == nil && now.Generation != m.Generation
-}
-
-var errNoBackup = errors.New("is not a backup")
-
-// noBackup returns the error for a path that has no backup.
-func noBackup(path string) error {
-	at, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	if !at.IsDir() {
-		return fmt.Errorf("%s is a file, not a backup: give the backup's directory", path)
-	}
-	hint := ""
-	if inside, _ := fs.Glob(os.DirFS(path), "*/"+manifestFile); len(inside) > 0 {
-		hint = fmt.Sprintf("; did you mean %s?", filepath.Join(path, filepath.Dir(inside[len(inside)-1])))
-	}
-	return fmt.Errorf("%s %w: its manifest file %s is missing%s", path, errNoBackup, manifestFile, hint)
-}
-
-// valid reports whether the files in the manifest have valid names and zxids.
-func (m *Manifest) valid() bool {
-	for i, s := range m.Snapshots {
-		if plainName(s.File) != snapshotName(s.Zxid) || i > 0 && s.Zxid <= m.Snapshots[i-1].Zxid {
-			return false
-		}
-	}
-	for i, l := range m.Logs {
-		if plainName(l.File) != logName(l.AfterZxid) || l.LastZxid <= l.AfterZxid || i > 0 && l.AfterZxid < m.Logs[i-1].LastZxid {
-			return false
-		}
-	}
-	return len(m.Snapshots) > 0 && m.Zxid == m.last()
 }
 
 // last returns the newest zxid in the backup.
@@ -256,45 +215,98 @@ func (m *Manifest) bytes(from, to Zxid) (n int64) {
 	return n
 }
 
-// store atomically publishes the manifest with the next generation number. All files that it lists must be durable.
-func (m *Manifest) store(dir storage) error {
-	m.Zxid, m.Format, m.FileEntry, m.LastTxnMillis, m.Digest = m.last(), listFormat, nil, 0, ""
-	if slices.ContainsFunc(m.files(), func(p *FileEntry) bool { return generationOf(p.File) > 0 }) {
-		m.Format = format
+// fileNames returns the set of files that the manifest lists.
+func (m *Manifest) fileNames() map[string]bool {
+	names := make(map[string]bool)
+	for _, p := range m.files() {
+		names[p.File] = true
 	}
+	return names
+}
+
+// encode returns the manifest's text, in the earliest format that can express it.
+func (m *Manifest) encode() ([]byte, error) {
 	out := *m
-	if out.Generation++; m.Format == listFormat && len(m.Snapshots) == 1 && len(m.Logs) == 0 {
+	if m.Format == listFormat && len(m.Snapshots) == 1 && len(m.Logs) == 0 {
 		s := m.Snapshots[0]
-		out.Format, out.FileEntry, out.LastTxnMillis, out.Digest, out.Time, out.Snapshots = firstFormat, &s.FileEntry, s.LastTxnMillis, s.Digest, s.Time, nil
+		out.Format, out.FileEntry, out.LastTxnMillis, out.Digest, out.Snapshots = firstFormat, &s.FileEntry, s.LastTxnMillis, s.Digest, nil
 	}
 	b, err := json.MarshalIndent(out, "", "  ")
+	return append(b, '\n'), err
+}
+
+// store atomically publishes the manifest with the next generation number. All files that it lists must be durable.
+func (m *Manifest) store(dir storage) error {
+	next := *m
+	next.Generation++
+	next.FileEntry, next.LastTxnMillis, next.Digest, next.rebuiltBecause = nil, 0, "", ""
+	switch {
+	case m.State != stateActive:
+		next.Format = emptyFormat
+	case slices.ContainsFunc(m.files(), func(p *FileEntry) bool { return generationOf(p.File) > 0 }):
+		next.Format, next.Zxid = format, m.last()
+	default:
+		next.Format, next.Zxid = listFormat, m.last()
+	}
+	if dir.exclusive() {
+		next.Reservations = nil
+	}
+	content, err := next.encode()
 	if err != nil {
 		return err
 	}
-	version, err := dir.publish(append(b, '\n'), m.version)
+	next.version, err = dir.publish(content, m.version)
 	if err == nil {
-		m.Generation, m.version = out.Generation, version
+		*m = next
 	}
 	return err
 }
 
-// clear removes the files that the manifest does not list: leftovers of a killed backup, and pruned or merged files. In
-// a bucket, where writers take no lock, it keeps uploads for later generations, and m must be unchanged since it was
-// published.
-func (m *Manifest) clear(dir storage) (err error) {
-	known := make(map[string]bool)
-	for _, p := range m.files() {
-		known[p.File] = true
+// storeCopy writes the copy of a published manifest.
+func (m *Manifest) storeCopy(dir storage) error {
+	content, err := m.encode()
+	if err != nil {
+		return err
 	}
-	for _, kind := range []string{manifestFile + unfinished, snapshotDir + "/snapshot.", logDir + "/after."} {
-		found, bad := dir.list(kind)
-		for _, name := range found {
-			if bad == nil && !known[name] && (dir.exclusive() || generationOf(name) <= m.Generation) {
-				bad = dir.remove(name)
+	return dir.putManifestCopy(content)
+}
+
+// backupFiles returns the names of all snapshots and logs in a storage, listed or not.
+func backupFiles(dir storage) ([]string, error) {
+	snapshots, err := dir.list(snapshotDir + "/snapshot.")
+	if err != nil {
+		return nil, err
+	}
+	logs, err := dir.list(logDir + "/after.")
+	return slices.Sorted(slices.Values(append(snapshots, logs...))), err
+}
+
+// isGarbage returns a function that reports whether no manifest from m on can list a file. In a bucket, where writers
+// take no lock, m must be unchanged since it was published.
+func (m *Manifest) isGarbage(dir storage) func(name string) bool {
+	listed := m.fileNames()
+	return func(name string) bool {
+		return !listed[name] && (dir.exclusive() || generationOf(name) <= m.Generation && !m.protects(name))
+	}
+}
+
+// clear removes the garbage of a published manifest: leftovers of a killed backup, and pruned or merged files.
+func (m *Manifest) clear(dir storage) error {
+	names, err := backupFiles(dir)
+	if dir.exclusive() && m.State == stateActive {
+		for _, name := range []string{manifestFile + unfinished, manifestCopyFile + unfinished, inProgressFile} {
+			if _, missing := dir.size(name); missing == nil {
+				names = append(names, name)
 			}
 		}
-		if err = errors.Join(err, bad); err != nil && !dir.exclusive() {
+	}
+	isGarbage := m.isGarbage(dir)
+	for _, name := range names {
+		if err != nil && !dir.exclusive() {
 			break // give up: each further S3 request would fail only after its retries
+		}
+		if isGarbage(name) {
+			err = errors.Join(err, dir.remove(name))
 		}
 	}
 	return err

@@ -48,49 +48,66 @@ func mergedLog(logs []LogFile) LogFile {
 	merged.FileEntry, merged.AfterZxid, merged.MergeLevel = FileEntry{}, logs[0].AfterZxid, merged.MergeLevel+1
 	for _, l := range logs {
 		merged.Bytes, merged.MaxTxnMillis = merged.Bytes+l.Bytes, max(merged.MaxTxnMillis, l.MaxTxnMillis)
+		merged.MinTxnMillis = min(merged.MinTxnMillis, l.MinTxnMillis) // 0, for unknown, is the lowest
 	}
 	return merged
 }
 
-// compact merges one run of logs, and publishes the result. It returns the number of files that it has replaced.
-func (m *Manifest) compact(dir storage) (int, error) {
+// compact merges the oldest run of logs that is due, under a suffix that the published manifest m has reserved. Other
+// writers may publish meanwhile, so compact applies the result to the latest manifest. It returns that manifest, or nil if
+// it is unknown, and the number of files that it has replaced.
+func (m *Manifest) compact(dir storage, suffix string) (current *Manifest, replaced int, err error) {
 	first, end := m.mergeable()
-	if first == end {
-		return 0, nil
-	}
 	logs := m.Logs[first:end]
-	merged := mergedLog(logs)
+	entry, failed, err := concatenate(dir, logs, logName(logs[0].AfterZxid)+suffix)
+	current, unpublished := updateManifest(dir, func(now *Manifest) bool {
+		if now.fileNames()[entry.File] {
+			return false // an earlier publication has succeeded, and only its response was lost
+		}
+		replaced = 0
+		if !dir.exclusive() && !now.protects(suffix) {
+			return false
+		}
+		now.release(suffix)
+		i := slices.IndexFunc(now.Logs, func(l LogFile) bool { return l.File == logs[0].File })
+		sameFile := func(a, b LogFile) bool { return a.File == b.File }
+		switch {
+		case i < 0 || i+len(logs) > len(now.Logs) || !slices.EqualFunc(now.Logs[i:i+len(logs)], logs, sameFile):
+			err = nil // retention has removed some of the logs
+		case errors.Is(err, errDamaged):
+			now.Logs[i+failed].Damaged = true
+		case err == nil:
+			merged := mergedLog(now.Logs[i : i+len(logs)])
+			merged.FileEntry, replaced = entry, len(logs)
+			now.Logs = slices.Replace(now.Logs, i, i+len(logs), merged)
+			now.complete(workMerge, suffix)
+		}
+		return true
+	})
+	if unpublished != nil {
+		return nil, 0, errors.Join(err, unpublished)
+	}
+	return current, replaced, err
+}
+
+// concatenate copies logs into one new file. If one cannot be read, it returns its index with the error.
+func concatenate(dir storage, logs []LogFile, name string) (entry FileEntry, failed int, err error) {
 	meter(dir).Start("Merging logs", 0, progress.UnitBytes)
 	from, to := io.Pipe()
 	stopped := make(chan struct{})
-	var failed *LogFile
 	go func() {
 		defer close(stopped)
 		for i := range logs {
 			if err := logs[i].read(dir, func(in io.Reader) error { _, err := io.Copy(to, in); return err }); err != nil {
-				failed = &logs[i]
+				failed = i
 				to.CloseWithError(err)
 				return
 			}
 		}
 		to.Close()
 	}()
-	var err error
-	merged.FileEntry, err = putFile(dir, m.uniqueName(logName(merged.AfterZxid)), from)
+	entry, err = putFile(dir, name, from)
 	from.Close()
 	<-stopped
-	if errors.Is(err, errDamaged) { // mark the log file as damaged in the manifest; publishing fails if another writer has merged the file meanwhile
-		failed.Damaged = true
-		if unpublished := m.store(dir); unpublished != nil {
-			return 0, unpublished
-		}
-	}
-	if err != nil {
-		return 0, err
-	}
-	m.Logs = slices.Replace(m.Logs, first, end, merged)
-	if err := m.store(dir); err != nil {
-		return 0, err
-	}
-	return end - first, nil
+	return entry, failed, err
 }

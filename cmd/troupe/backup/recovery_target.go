@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"troupe/wire"
@@ -71,6 +73,9 @@ func (m *Manifest) restorableRanges() (all []restorableRange) {
 			continue
 		}
 		end, until := m.contiguousEnd(s)
+		if end == m.Zxid && m.Time.After(until) {
+			until = m.Time
+		}
 		all = append(all, restorableRange{s, end, until})
 	}
 	return all
@@ -97,63 +102,96 @@ func (m *Manifest) resolve(dir storage, at RecoveryTarget) (resolvedTarget, erro
 // findTime finds the last transaction up to a time.
 func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err error) {
 	all := m.restorableRanges()
-	for i, s := range all {
-		begin, c := s.newest(), timeSearch{until: t.UnixMilli()}
-		c.begin(point{s.Zxid, begin.UnixMilli()}, begin.Sub(s.Time).Milliseconds())
-		later := true
-		if c.kept.zxid != 0 || c.forwardJump > 0 {
-			if later, err = m.search(dir, s, &c); err != nil {
-				return f, err
-			}
+	var before *restorableRange // the last range that ends before t
+	found := false
+	for i := range all {
+		r := &all[i]
+		// next is a second opinion on when the range has ended, which helps to tell which way the leader's clock has jumped.
+		next := r.until.UnixMilli() - m.LeaderAheadMillis
+		if i+1 < len(all) {
+			next = min(r.until.UnixMilli(), all[i+1].newest().UnixMilli())
 		}
+		c := &timeSearch{until: t.UnixMilli()}
+		c.begin(point{r.Zxid, r.newest().UnixMilli()})
+		if err := m.search(dir, r, c); err != nil {
+			return f, err
+		}
+		later, uncertain := c.finish(next)
 		switch {
-		case c.kept.zxid == 0 && i == 0:
-			return f, fmt.Errorf("the backup begins at %s, after the requested restore time %s", form(begin), form(t))
 		case c.kept.zxid == 0:
-			return f, fmt.Errorf("cannot restore to a time between %s and %s: the backup has a gap there, because the server purged that part of its transaction log before it was backed up", form(all[i-1].until), form(begin))
+			continue
+		case !later && t.After(r.until) && found:
+			continue
+		case !later && t.After(r.until):
+			before = r
+		case found || uncertain:
+			return f, fmt.Errorf("cannot tell which transactions precede %s, because the leader's clock has jumped after zxid %v: "+
+				"find the restore point with 'troupe log', and pass --zxid", form(t), cmp.Or(f.zxid, c.kept.zxid))
+		default:
+			found = true
 		}
-		if f.zxid = c.kept.zxid; c.jump.jumpMillis > 0 {
+		f.zxid, f.jump = c.kept.zxid, nil
+		if c.jump.jumpMillis > 0 {
 			f.jump = &c.jump
 		}
-		if later || !t.After(s.until) {
-			return f, nil
-		}
 	}
-	f.late = true
-	return f, nil
+	switch {
+	case found:
+		return f, nil
+	case before == nil:
+		return f, fmt.Errorf("the backup begins at %s, after the requested restore time %s", form(all[0].newest()), form(t))
+	case before == &all[len(all)-1]:
+		f.late = true
+		return f, nil
+	}
+	after := all[slices.IndexFunc(all, func(r restorableRange) bool { return r.Zxid > before.end })]
+	return f, fmt.Errorf("cannot restore to a time between %s and %s: the backup has a gap there, because the server purged that part "+
+		"of its transaction log before it was backed up", form(before.until), form(after.newest()))
 }
 
-// search passes the transactions of a range to the time search c, and reports whether any follow the one found. It
-// skips logs that end before the target time, and logs that begin long after it.
-func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later bool, err error) {
-	since := s.Time // all transactions that the search has not seen yet were committed after this time
+// search passes the transactions of a range to the time search c. It reads only the logs that have transactions on both
+// sides of the target time, or that follow a clock jump.
+func (m *Manifest) search(dir storage, r *restorableRange, c *timeSearch) error {
+	since := r.Time // the end of the previous file
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if l.LastZxid <= s.Zxid || l.AfterZxid >= s.end {
+		if l.LastZxid <= r.Zxid || l.AfterZxid >= r.end {
 			continue // this log file is outside the restorable range
 		}
-		if since.UnixMilli() > c.until+maxClockSkew.Milliseconds() {
-			break
+		oldest := l.MinTxnMillis
+		if oldest == 0 { // an earlier release has not recorded it
+			oldest = min(since.Add(-maxClockSkew).UnixMilli(), l.MaxTxnMillis)
 		}
-		if l.MaxTxnMillis <= c.until && c.end.zxid == 0 {
-			c.kept, since = point{l.LastZxid, l.MaxTxnMillis}, l.Time
-			continue
-		}
-		err := l.each(dir, wire.Zxid(s.Zxid), func(r *schema.Record) error {
-			if r.Time > 0 {
-				c.add(point{Zxid(r.Zxid), r.Time})
+		switch {
+		case l.MaxTxnMillis <= c.until && c.end.zxid == 0:
+			c.kept = point{l.LastZxid, cmp.Or(l.MaxTxnMillis, c.kept.time)}
+		case oldest > c.until:
+			c.add(point{max(l.AfterZxid, r.Zxid) + 1, oldest})
+			c.add(point{l.LastZxid, l.MaxTxnMillis})
+		default:
+			err := l.each(dir, wire.Zxid(r.Zxid), func(r *schema.Record) error {
+				if r.Time > 0 {
+					c.add(point{Zxid(r.Zxid), r.Time})
+				}
+				return nil
+			})
+			if errors.Is(err, errDamaged) && since.UnixMilli() >= c.until {
+				return nil // the file begins after the target time, and is read only to detect clock jumps
 			}
-			return nil
-		})
-		if errors.Is(err, errDamaged) && since.UnixMilli() >= c.until {
-			break // the file begins after the target time, and is read only to detect clock jumps
-		}
-		if err != nil {
-			return false, err
+			if err != nil {
+				return err
+			}
 		}
 		since = l.Time
 	}
-	return c.finish(since.UnixMilli()), nil
+	return nil
+}
+
+// errBeyondEnd returns the error for a restore to a time that the backup does not cover yet.
+func (m *Manifest) errBeyondEnd(t time.Time) error {
+	all := m.restorableRanges()
+	return fmt.Errorf("cannot restore to %s: the backup has the writes only until %s. To restore that state, pass --zxid %v instead of --time",
+		form(t), form(all[len(all)-1].until), m.Zxid)
 }
 
 func form(t time.Time) string { return t.Local().Format("2006-01-02T15:04:05.000Z07:00") }

@@ -77,6 +77,7 @@ type movedData struct {
 	made     time.Time // time of the last write
 	point    peermsg.RestorePoint
 	identity metadata.Membership
+	lineage  []string // see lineageOf
 }
 
 // readMoved reads the data that an earlier restore has moved aside to dir, up to the last request that the server has logged.
@@ -99,6 +100,10 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
+	lineage, err := lineageOf(&from, old.ClusterIDs)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
 	var made time.Time
 	r := znode.NewRestorer(zookeeper.SessionPassword)
 	old.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { r.OpenSession(id, s.Timeout) })
@@ -113,7 +118,7 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	}
 	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(), AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
-	m := &movedData{RestoredTree: t, made: made, point: old.UnservedRestore.RestorePoint, identity: identity}
+	m := &movedData{RestoredTree: t, made: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage}
 	if m.point.ID == "" {
 		// The servers' moved data end at different zxids of one history. So all get the same restore point id, and the
 		// election picks the server with the longest log.

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"errors"
+	"slices"
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/progress"
@@ -18,8 +19,29 @@ type LogGap struct {
 
 // Replay passes every transaction of the backup to the callback, in order, together with the tree as it was before. The
 // callback must apply the transaction to the tree. After a gap or a damaged file, Replay continues with the next
-// snapshot.
+// snapshot. It covers all timelines if they follow one another.
 func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGap, err error) {
+	lines, _, err := s.readableTimelines()
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(lines, func(l timeline) bool { return anyAliveTogether(l, lines) }) {
+		return nil, errAmbiguousTimeline(s, lines)
+	}
+	for i, l := range lines {
+		if i > 0 {
+			gaps = append(gaps, LogGap{AfterZxid: lines[i-1].m.Zxid.String(), BeforeZxid: l.m.Snapshots[0].Zxid.String()})
+		}
+		more, err := l.dir.replayTimeline(do)
+		if err != nil {
+			return nil, err
+		}
+		gaps = append(gaps, more...)
+	}
+	return gaps, nil
+}
+
+func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps []LogGap, err error) {
 	m, err := read(s)
 	if err != nil {
 		return nil, err
@@ -49,7 +71,8 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGa
 		if err != nil {
 			return nil, err
 		}
-		if begun = true; snapshot.Zxid > at {
+		begun = true
+		if snapshot.Zxid > at {
 			gap(snapshot.Zxid)
 		}
 		if at, harm, err = m.replayFrom(s, snapshot, r.TreeAt(wire.Zxid(snapshot.Zxid)), do); err != nil {

@@ -25,8 +25,9 @@ type RestoreResult struct {
 	Zxid   wire.Zxid
 	Time   time.Time // time of the last transaction or, if that is unknown, of the snapshot
 	Znodes int
-	// BackupEndsBeforeTarget means that the backup ends before the requested time.
-	BackupEndsBeforeTarget bool
+	// Timeline is the restored timeline of the backup; 0 if the source is no backup.
+	Timeline  int
+	ClusterID string // the id of the ensemble that was backed up; "" if it is unknown
 	// PreviousDataDirs lists the directories to which the server's previous data were moved.
 	PreviousDataDirs []string
 	// DamagedFileErr names a damaged backup file that this state did not need; nil if there is none.
@@ -58,6 +59,8 @@ type restore struct {
 	dir          string // the source's directory or URL
 	existingData *existingData
 	movedData    *movedData // the source, if it is data that an earlier restore moved aside; nil for a backup
+	lineage      []string   // cluster ids of the ensemble that the restored data come from, and of its ancestors
+	lastTxn      *TxnID     // the last transaction of the backup; nil if it is unknown
 	log          zerolog.Logger
 	done         RestoreResult
 }
@@ -66,19 +69,16 @@ type restore struct {
 // aside. If the server already has data, Restore moves them aside when the replace argument is true, and fails
 // otherwise.
 func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, log zerolog.Logger) (_ *RestoreResult, err error) {
-	dir := from.String()
 	defer from.Progress.Stop()
 	defer func() {
 		if errors.Is(err, errDamaged) {
 			err = fmt.Errorf("%w. The backup is damaged, so nothing was restored", err)
 		}
 	}()
-	if !HasServerFiles(dir) {
-		if _, err := read(from); err != nil { // fail fast: reading the existing data may take long
-			return nil, err
-		}
+	if from, err = from.selectSource(at); err != nil { // fail fast: reading the existing data may take long
+		return nil, err
 	}
-	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: dir, log: log}
+	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: from.String(), log: log}
 	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, datadir.StagingDir), filepath.Join(cfg.DataLogDir, datadir.StagingDir)
 	if _, err := datadir.FinishRestoreActivation(cfg); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	rebuilt.Time = r.done.Time
-	if err := r.existingData.checkReplaceable(rebuilt.Zxid, r.done.Time, r.treeToCompare(rebuilt), replace); err != nil {
+	if err := r.checkReplaceable(rebuilt, replace); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(durable.MkdirAll(r.staged.DataDir, 0o700), durable.MkdirAll(r.staged.DataLogDir, 0o700)); err != nil {
@@ -104,7 +104,8 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	}
 	from.Progress.Start("Writing the data directory", 0, "")
 	suffix := persistence.NewReplacedDataSuffix(time.Now(), datadir.Dirs(cfg)...)
-	if r.done.RevertedEarlierRestore = r.undoesUnserved(); r.done.RevertedEarlierRestore {
+	r.done.RevertedEarlierRestore = r.undoesUnserved()
+	if r.done.RevertedEarlierRestore {
 		err = r.stageCopy(rebuilt)
 	} else {
 		err = r.stage(rebuilt, "troupe"+suffix)
@@ -126,6 +127,9 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 // be read, a backup of another ensemble is refused.
 func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logger) (_ *RestoreResult, err error) {
 	defer from.Progress.Stop()
+	if from, err = from.selectSource(at); err != nil {
+		return nil, err
+	}
 	r := &restore{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
 	if cfg == nil {
 		r.cfg = new(config.Config)
@@ -137,7 +141,19 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 		return nil, err
 	}
 	r.done.Zxid, r.done.Znodes = rebuilt.Zxid, rebuilt.Restorer.TreeAt(rebuilt.Zxid).Counts().Nodes
-	return &r.done, errors.Join(r.done.DigestMismatch, r.existingData.checkReplaceable(rebuilt.Zxid, r.done.Time, r.treeToCompare(rebuilt), true))
+	return &r.done, errors.Join(r.done.DigestMismatch, r.checkReplaceable(rebuilt, true))
+}
+
+// selectSource returns the timeline to restore, or s itself if it holds a server's data.
+func (s *Store) selectSource(at RecoveryTarget) (*Store, error) {
+	if HasServerFiles(s.String()) && !IsBackupDir(s.String()) {
+		return s, nil
+	}
+	line, err := s.SelectTimeline(at)
+	if err == nil && line.selected == 0 {
+		err = errMissingBackup(s)
+	}
+	return line, err
 }
 
 // read rebuilds the state to restore, from a backup or from data that an earlier restore has moved aside.
@@ -149,7 +165,7 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
 			return nil, err
 		}
-		rebuilt, r.done.Time = r.movedData.RestoredTree, r.movedData.made
+		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.made, r.movedData.lineage
 		// NewestSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
 		// the same data must get identical trees.
 		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
@@ -160,14 +176,21 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 	if err != nil {
 		return nil, err
 	}
-	if torn := m.checkSizes(from, 0); torn != nil && !unreachable(from, torn) && !m.superseded(from) {
+	r.lineage, r.lastTxn = m.lineage(), m.LastTxn
+	r.done.Timeline, r.done.ClusterID = from.selected, m.ClusterID
+	if m.rebuiltBecause != "" {
+		r.done.DamagedFileErr = fmt.Errorf("%s, and was rebuilt from the other files", m.rebuiltBecause)
+	} else if torn := m.checkSizes(from, 0); torn != nil && !unreachable(from, torn) && !m.superseded(from) {
 		r.done.DamagedFileErr = torn
 	}
 	wanted, err := m.resolve(from, at)
 	if err != nil {
 		return nil, err
 	}
-	r.done.BackupEndsBeforeTarget, r.done.ClockJump = wanted.late, wanted.jump
+	if wanted.late {
+		return nil, m.errBeyondEnd(at.Time)
+	}
+	r.done.ClockJump = wanted.jump
 	if base, err := m.base(wanted.zxid); err == nil {
 		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.UnitBytes)
 	}
@@ -178,16 +201,9 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 		r.done.DamagedFileErr = m.fallbackErr
 	}
 	r.done.DigestVerified, r.done.DigestMismatch = m.checkDigest(from, rebuilt.Restorer.TreeAt(rebuilt.Zxid))
+	rebuilt.MaxClientSeenZxid = wire.Zxid(max(m.Zxid, from.newestZxid)) // clients may come from any timeline
 	rebuilt.AcceptedEpoch = r.epoch(m)
 	return rebuilt, nil
-}
-
-// treeToCompare returns the restored tree, or nil if it is known to come from this server and needs no comparison.
-func (r *restore) treeToCompare(rebuilt *takeover.RestoredTree) *znode.Tree {
-	if r.fromOwnData() {
-		return nil
-	}
-	return rebuilt.Restorer.TreeAt(rebuilt.Zxid)
 }
 
 // fromOwnData reports whether the source is data that were moved aside in this server's dataDir.
@@ -262,5 +278,5 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 // remains that of the backup, so a server with newer data still wins an election.
 func (r *restore) epoch(m *Manifest) wire.Epoch {
 	since := max(0, int64(time.Since(m.Time)/time.Second))
-	return max(wire.Zxid(m.Zxid).Epoch()+wire.Epoch(since)+1, r.existingData.epoch)
+	return max(wire.Zxid(max(m.Zxid, r.from.newestZxid)).Epoch()+wire.Epoch(since)+1, r.existingData.epoch)
 }

@@ -40,7 +40,8 @@ func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error
 		return err
 	}
 	r.done.Znodes, r.done.ServerID = tree.Counts().Nodes, identity.ServerID
-	record := metadata.RestoreRecord{RestorePoint: r.point(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir}
+	record := metadata.RestoreRecord{RestorePoint: r.point(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir,
+		Ancestors: r.lineage}
 	if r.existingData.hasData && r.existingData.unusedRestore.ID == "" {
 		record.ReplacedDataDir = aside
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -17,27 +16,98 @@ import (
 // probeFile is the object with which a writer checks that the store enforces conditional writes.
 const probeFile = "conditional-writes.probe"
 
+// objectStore is the part of s3.Bucket that a backup uses.
+type objectStore interface {
+	fmt.Stringer
+	Get(ctx context.Context, name string) (*s3.Object, error)
+	Put(ctx context.Context, name string, from io.Reader) error
+	CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error)
+	CheckConditionalWrites(ctx context.Context, name string) error
+	List(ctx context.Context, prefix string, visit func(name string, size int64) bool) error
+	Remove(ctx context.Context, name string) error
+	AbortUploads(ctx context.Context, abandoned func(name string) bool) error
+}
+
+// bucketClient is what the timelines in one bucket share.
+type bucketClient struct {
+	objects objectStore
+	ctx     context.Context
+	probed  bool
+	// published is when the current backup last wrote a manifest. Its next write keeps s3.WriteSpacing.
+	published time.Time
+}
+
 // bucket implements storage on an S3 bucket. There is no lock: concurrent writers are serialized by a conditional write
 // of the manifest.
 type bucket struct {
-	*s3.Bucket
-	ctx    context.Context
-	probed bool
+	*bucketClient
+	prefix string // "" or the timeline's directory with a slash
 	// sizes caches one listing of the snapshots and logs, made after the manifest was last read; nil if there is none.
 	sizes map[string]int64
 }
 
+func (b *bucket) String() string { return strings.TrimSuffix(b.objects.String()+"/"+b.prefix, "/") }
+
 func (b *bucket) exclusive() bool { return false }
 
-func (b *bucket) manifest() (content []byte, version string, err error) {
-	b.sizes = nil
-	for range 3 {
-		var body io.ReadCloser
-		if body, version, err = b.Get(b.ctx, manifestFile); err != nil {
-			break
+func (b *bucket) lock() (func(), error) { return func() {}, nil }
+
+func (b *bucket) sub(name string) storage {
+	return &bucket{bucketClient: b.bucketClient, prefix: b.prefix + name + "/"}
+}
+
+func (b *bucket) laterTimelines() ([]int, error) {
+	var names []string
+	prefix := b.prefix + timelinesDir + "/"
+	err := b.objects.List(b.ctx, prefix, func(name string, _ int64) bool {
+		number, _, _ := strings.Cut(strings.TrimPrefix(name, prefix), "/")
+		names = append(names, number)
+		return true
+	})
+	return timelineNumbers(names), err
+}
+
+// prepareWriting checks, once, that the object store enforces conditional writes, on which concurrent writers rely.
+func (b *bucket) prepareWriting() error {
+	b.published = time.Time{}
+	if b.probed {
+		return nil
+	}
+	err := b.objects.CheckConditionalWrites(b.ctx, probeFile)
+	b.probed = err == nil
+	return err
+}
+
+// awaitWriteSpacing waits until the manifest may be written again.
+func (b *bucket) awaitWriteSpacing() {
+	if wait := s3.WriteSpacing - time.Since(b.published); wait > 0 {
+		select {
+		case <-b.ctx.Done():
+		case <-time.After(wait):
 		}
-		content, err = io.ReadAll(body)
-		if err = errors.Join(err, body.Close()); !errors.Is(err, s3.ErrPreconditionFailed) { // retry if replaced mid-download
+	}
+}
+
+func (b *bucket) manifest() (content []byte, version string, err error) {
+	b.awaitWriteSpacing() // waiting after the read would only give other writers time to publish
+	b.sizes = nil
+	return b.download(manifestFile)
+}
+
+func (b *bucket) manifestCopy() ([]byte, error) {
+	content, _, err := b.download(manifestCopyFile)
+	return content, err
+}
+
+func (b *bucket) download(name string) (content []byte, version string, err error) {
+	for range 3 {
+		var o *s3.Object
+		if o, err = b.objects.Get(b.ctx, b.prefix+name); err != nil {
+			return nil, "", err
+		}
+		content, err = readManifestText(b.String()+"/"+name, o, o.Size)
+		version, err = o.ETag, errors.Join(err, o.Close())
+		if !errors.Is(err, s3.ErrPreconditionFailed) { // retry if replaced mid-download
 			break
 		}
 	}
@@ -45,33 +115,40 @@ func (b *bucket) manifest() (content []byte, version string, err error) {
 }
 
 func (b *bucket) publish(content []byte, version string) (string, error) {
-	next, err := b.CompareAndSwap(b.ctx, manifestFile, content, version)
-	if err == nil {
-		return next, nil
+	b.awaitWriteSpacing()
+	next, err := b.objects.CompareAndSwap(b.ctx, b.prefix+manifestFile, content, version)
+	if err != nil {
+		// The write may have succeeded although its response was lost.
+		switch now, current, unread := b.download(manifestFile); {
+		case unread == nil && bytes.Equal(now, content):
+			next = current
+		case unread == nil && current != version, version != "" && errors.Is(unread, fs.ErrNotExist):
+			return "", errConflict
+		default:
+			return "", err
+		}
 	}
-	// The write may have succeeded although its answer was lost.
-	switch now, current, unread := b.manifest(); {
-	case unread == nil && bytes.Equal(now, content):
-		return current, nil
-	case unread == nil && current != version:
-		return "", errConflict
-	}
-	return "", err
+	b.published = time.Now()
+	return next, nil
 }
 
-// probe checks, once, that the object store enforces conditional writes, on which concurrent writers rely.
-func (b *bucket) probe() error {
-	if b.probed {
-		return nil
+func (b *bucket) putManifestCopy(content []byte) error {
+	return b.objects.Put(b.ctx, b.prefix+manifestCopyFile, bytes.NewReader(content))
+}
+
+func (b *bucket) removeManifest() error {
+	if err := b.remove(manifestCopyFile); err != nil {
+		return err
 	}
-	err := b.CheckConditionalWrites(b.ctx, probeFile)
-	b.probed = err == nil
-	return err
+	return b.remove(manifestFile)
 }
 
 func (b *bucket) open(name string) (io.ReadCloser, error) {
-	body, _, err := b.Get(b.ctx, name)
-	return body, err
+	o, err := b.objects.Get(b.ctx, b.prefix+name)
+	if err != nil {
+		return nil, err
+	}
+	return o, nil
 }
 
 func (b *bucket) listing() (map[string]int64, error) {
@@ -79,8 +156,12 @@ func (b *bucket) listing() (map[string]int64, error) {
 		return b.sizes, nil
 	}
 	sizes := make(map[string]int64)
+	add := func(name string, size int64) bool {
+		sizes[strings.TrimPrefix(name, b.prefix)] = size
+		return true
+	}
 	for _, dir := range []string{snapshotDir, logDir} {
-		if err := b.List(b.ctx, dir+"/", func(name string, size int64) bool { sizes[name] = size; return true }); err != nil {
+		if err := b.objects.List(b.ctx, b.prefix+dir+"/", add); err != nil {
 			return nil, err
 		}
 	}
@@ -99,7 +180,7 @@ func (b *bucket) size(name string) (int64, error) {
 
 func (b *bucket) put(name string, from io.Reader) error {
 	b.sizes = nil
-	return b.Put(b.ctx, name, from)
+	return b.objects.Put(b.ctx, b.prefix+name, from)
 }
 
 func (b *bucket) list(prefix string) (names []string, err error) {
@@ -114,7 +195,14 @@ func (b *bucket) list(prefix string) (names []string, err error) {
 
 func (b *bucket) remove(name string) error {
 	delete(b.sizes, name)
-	return b.Remove(b.ctx, name)
+	return b.objects.Remove(b.ctx, b.prefix+name)
+}
+
+func (b *bucket) abortUploads(abandoned func(name string) bool) error {
+	return b.objects.AbortUploads(b.ctx, func(name string) bool {
+		name, inTimeline := strings.CutPrefix(name, b.prefix)
+		return inTimeline && isBackupFile(name) && abandoned(name)
+	})
 }
 
 // unreachable reports whether an error is a failed request to an object store, which says nothing about the files.
@@ -127,7 +215,7 @@ func unreachable(dir storage, err error) bool {
 // unfinished first backups.
 func (b *bucket) checkFree() error {
 	other := ""
-	err := b.List(b.ctx, "", func(name string, _ int64) bool {
+	err := b.objects.List(b.ctx, b.prefix, func(name string, _ int64) bool {
 		if name != probeFile && !(isBackupFile(name) && generationOf(name) == 1) {
 			other = name
 		}
@@ -136,69 +224,9 @@ func (b *bucket) checkFree() error {
 	if err != nil || other == "" {
 		return err
 	}
-	if _, _, err := b.manifest(); err == nil {
-		return errConflict
+	if _, _, err := b.manifest(); !errors.Is(err, fs.ErrNotExist) {
+		return errors.Join(errConflict, err)
 	}
-	return fmt.Errorf("refusing to write to %s: it is not a backup (it has no %s) and contains other objects, such as %q; use a new prefix", b, manifestFile, other)
-}
-
-// update adds to the backup in a bucket, or begins one. If another writer is faster, it starts again from that writer's manifest.
-func (t *run) update(ctx context.Context, b *bucket) (err error) {
-	const maxAttempts, maxSnapshots = 10, 3
-	if err := b.probe(); err != nil {
-		return err
-	}
-	for whole, attempt := t.ForceSnapshot, 1; ; attempt++ {
-		t.ForceSnapshot, t.done, t.snapshotTxn, t.uploads, t.publishing = whole, Result{}, nil, nil, false
-		if err = t.attempt(ctx, b); err != nil && !t.publishing {
-			for _, name := range t.uploads {
-				_ = b.remove(name) // if this fails, the next successful backup removes the file
-			}
-		}
-		if !errors.Is(err, errConflict) || attempt == maxAttempts || t.done.CopiedSnapshot && attempt >= maxSnapshots {
-			break
-		}
-		t.close() // reconnect and sync with the leader again, since the competing backup may have seen later zxids
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(rand.N(time.Duration(attempt) * 100 * time.Millisecond)):
-		}
-	}
-	if err == nil && (t.done.CopiedSnapshot || t.done.MergedLogs > 0) {
-		abandoned := func(name string) bool { return isBackupFile(name) && generationOf(name) <= t.m.Generation }
-		t.done.CleanupErr = errors.Join(t.done.CleanupErr, b.AbortUploads(ctx, abandoned))
-	}
-	return err
-}
-
-func (t *run) attempt(ctx context.Context, b *bucket) (err error) {
-	t.m, err = read(t.dir)
-	if errors.Is(err, errNoBackup) {
-		t.m = new(Manifest)
-		if err = b.checkFree(); err == nil {
-			err = t.tryEachServer(ctx, t.copySnapshot)
-		}
-		if err == nil {
-			err = t.publish()
-		}
-		if err == nil {
-			t.compactAndClean()
-		}
-		return err
-	}
-	if err != nil {
-		return err
-	}
-	if _, err := b.listing(); err != nil {
-		return err
-	}
-	if t.m.checkSizes(t.dir, t.m.last()) != nil && t.m.superseded(t.dir) {
-		return errConflict
-	}
-	if err := t.advance(ctx); err != nil {
-		return err
-	}
-	t.compactAndClean()
-	return nil
+	return fmt.Errorf("refusing to write to %s: it is not a backup (it has no %s) and contains other objects, such as %q; use a new prefix",
+		b, manifestFile, other)
 }

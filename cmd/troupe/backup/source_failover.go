@@ -49,8 +49,9 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 		if err != nil {
 			return nil, err
 		}
-		s.remote = true
-		if !slices.ContainsFunc(all, func(other *source) bool { return other.url == s.url }) {
+		s.remote, s.quorumAddress = true, one.QuorumAddress()
+		s.sharesPort = slices.ContainsFunc(all, func(other *source) bool { return other.url == s.url })
+		if !s.sharesPort || knowsOwnID(cfg) { // otherwise it may be one of the servers whose zoo.cfg was given
 			all = append(all, s)
 		}
 	}
@@ -133,106 +134,127 @@ func (s *source) exposesPassword() bool {
 // checkTimeout is how long a server may take to identify itself. A snapshot may take much longer.
 const checkTimeout = 30 * time.Second
 
-// errStale means that a server may lack the latest writes.
-var errStale = errors.New("the server could not sync with its leader")
+// connect verifies that the right server answers, and has it commit a barrier. Until close, later calls return the same
+// result at once.
+func (s *source) connect(ctx context.Context, o *Options) error {
+	if s.barrier != nil || s.connectErr != nil {
+		return s.connectErr
+	}
+	s.connectErr = s.reach(ctx)
+	if s.connectErr == nil {
+		s.barrier, s.connectErr = s.commitBarrier(ctx, o)
+	}
+	return s.connectErr
+}
 
-// connect verifies that the right server answers, and syncs it with its leader. It returns errStale if the sync fails.
-// Once the right server has answered, later calls return nil.
-func (s *source) connect(ctx context.Context, catchUp func(context.Context, *config.Config) (string, func(), error)) (err error) {
-	if s.reached {
-		return nil
+// reach verifies that the right server answers on the admin port or, failing that, on the quorum port.
+func (s *source) reach(ctx context.Context) (err error) {
+	if s.tunneled || !s.sharesPort {
+		if err = s.identify(ctx); err == nil || s.tunneled || s.quorumAddress == "" || ctx.Err() != nil {
+			return err
+		}
 	}
-	soon, cancel := context.WithTimeout(ctx, cmp.Or(s.checkTimeout, checkTimeout))
+	tunnelErr := s.useQuorumPort()
+	if tunnelErr == nil {
+		tunnelErr = s.identify(ctx)
+	}
+	if tunnelErr != nil && err != nil {
+		return fmt.Errorf("%w; through the quorum port: %w", err, tunnelErr)
+	}
+	return tunnelErr
+}
+
+// identify verifies that the right server answers at the current URL.
+func (s *source) identify(ctx context.Context) error {
+	if s.remote && s.exposesPassword() {
+		return errors.New("not backing up from this server, because the admin password would be sent in clear text: " +
+			"set admin.forceHttps=true on the server")
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.checkTimeout, checkTimeout))
 	defer cancel()
-	if err := s.check(soon); err != nil {
+	if err := s.check(ctx); err != nil {
 		return err
 	}
-	if err := s.verifyServer(soon); err != nil {
-		return err
-	}
-	s.reached = true
-	if catchUp != nil {
-		s.list, s.end, s.syncErr = catchUp(ctx, s.cfg)
-	}
-	if s.syncErr != nil {
-		return fmt.Errorf("%w: %w", errStale, s.syncErr)
-	}
-	return nil
+	return s.verifyServer(ctx)
 }
 
 func (s *source) close() {
-	if s.end != nil {
-		s.end()
+	if s.closeSession != nil {
+		s.closeSession()
 	}
-	s.end, s.reached, s.syncErr = nil, false, nil
+	s.closeSession, s.barrier, s.connectErr = nil, nil, nil
 	s.client.CloseIdleConnections()
 }
 
 // tryEachServer runs the callback against one server after another, starting with that of the zoo.cfg, until it
-// succeeds. A server that may lag its leader is tried last. It is skipped if an up-to-date server has already purged
-// the needed log, because a snapshot from the up-to-date server is newer.
+// succeeds. Servers whose barrier no quorum has confirmed are used only if there is no other.
 func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error) error {
 	var tried failures
-	gone := false // an up-to-date server no longer has the log
-	queue := slices.Clone(t.servers)
-	slices.SortStableFunc(queue, func(a, b *source) int { return cmp.Compare(a.rank(), b.rank()) })
-	for i := 0; i < len(queue); i++ {
-		s := queue[i]
-		if gone && s.syncErr != nil {
-			continue
-		}
-		err := errors.New("not backing up from this server, because the admin password would be sent in clear text: set admin.forceHttps=true on the server")
-		if !s.remote || !s.exposesPassword() {
-			err = s.connect(ctx, t.SyncWithLeader)
-		}
-		if errors.Is(err, errStale) && len(t.servers) > 1 {
-			queue = append(queue, s)
-		} else if err == nil || errors.Is(err, errStale) {
-			t.source = s
-			err = do(ctx)
-		}
+	var unconfirmed []*source
+	try := func(s *source, err error) (done bool, _ error) {
 		if err == nil {
-			t.noteSource(tried)
-			return nil
+			err = t.use(ctx, s, do)
 		}
-		if ctx.Err() != nil || isPermanent(err) {
+		if err == nil && len(tried) > 0 {
+			t.done.Source, t.done.FailedSources = s.name(), tried.Error()
+		}
+		tried = append(tried, failure{s, err})
+		return err == nil || ctx.Err() != nil || isPermanent(err), err
+	}
+	for _, s := range t.servers {
+		err := s.connect(ctx, &t.Options)
+		if err == nil && s.barrier.Unconfirmed != "" {
+			unconfirmed, tried = append(unconfirmed, s), append(tried, failure{s, s.barrier.errUnconfirmed()})
+		} else if done, err := try(s, err); done {
 			return err
 		}
-		if tried = append(tried, failure{s, err}); s.syncErr == nil {
-			gone = gone || errors.As(err, new(*logGapError))
+	}
+	if t.ensemble == nil || t.ensemble.Unconfirmed != "" {
+		slices.SortStableFunc(unconfirmed, func(a, b *source) int { return cmp.Compare(b.barrier.Zxid, a.barrier.Zxid) })
+		for _, s := range unconfirmed {
+			if done, err := try(s, nil); done {
+				return err
+			}
 		}
 	}
 	if len(t.servers) == 1 {
-		return tried[0].err
+		return tried[len(tried)-1].err
 	}
 	return tried
 }
 
-// rank returns a sort key that puts servers that may lag their leader last.
-func (s *source) rank() int {
-	if s.syncErr != nil {
-		return 1
+// use runs the callback against a server, unless it belongs to another ensemble than the server that responded first.
+func (t *run) use(ctx context.Context, s *source, do func(context.Context) error) error {
+	if t.ensemble == nil {
+		t.ensemble = s.barrier
 	}
-	return 0
-}
-
-// noteSource records in the result which servers failed and which one succeeded.
-func (t *run) noteSource(tried failures) {
-	if t.source.list != "" {
-		t.m.Membership = t.source.list
+	if first, its := t.ensemble.ClusterID, s.barrier.ClusterID; first != its && first != "" && its != "" {
+		return fmt.Errorf("the server belongs to another ensemble: its cluster id is %s, and not %s", its, first)
 	}
-	if t.done.SyncErr = t.source.syncErr; len(tried) > 0 {
-		t.done.Source, t.done.FailedSources = t.source.name(), tried.Error()
-	}
+	t.source = s
+	return do(ctx)
 }
 
 // isPermanent reports whether trying another server is pointless: the backup's storage has failed, or the credentials
 // were refused.
 func isPermanent(err error) bool {
-	var disk *fs.PathError
-	var login *authError
-	return !errors.Is(err, errStale) && (errors.As(err, &disk) || errors.As(err, &login)) // errStale may wrap a PathError about a key file
+	_, storageFailed := errors.AsType[*fs.PathError](err)
+	return storageFailed || IsAuthError(err)
 }
+
+// allLackLog reports whether an error of tryEachServer says of every server that it lacks the log.
+func allLackLog(err error) bool {
+	tried, _ := errors.AsType[failures](err)
+	return !slices.ContainsFunc(tried, func(f failure) bool {
+		_, lacks := errors.AsType[*logGapError](f.err)
+		return !lacks
+	})
+}
+
+// unavailableError means that a server is not running, or does not serve clients.
+type unavailableError struct{ error }
+
+func (e *unavailableError) Unwrap() error { return e.error }
 
 // authError means that a server has refused the credentials.
 type authError struct{ error }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,65 +36,55 @@ func fakeSource(t *testing.T, answers map[string]string) *source {
 	return &source{cfg: &config.Config{ClientPort: 2181}, url: server.URL, auth: "ip"}
 }
 
-// A server that may lag its leader is tried last. If an up-to-date server has already purged the needed log, the backup
-// copies that server's snapshot rather than the lagging server's log.
-func TestFailover_TriesLaggingServerLast(t *testing.T) {
-	ready := map[string]string{"configuration": `{"client_port":2181,"error":null}`}
-	behind, current := fakeSource(t, ready), fakeSource(t, ready)
+const confirmedBarrier, unconfirmedBarrier = `{"zxid":"0x7","time_ms":1}`, `{"zxid":"0x5","time_ms":1,"unconfirmed":"no leader"}`
+
+// If a server of the quorum has already purged the needed log, the backup copies that server's snapshot rather than the
+// log of a server that may lag behind.
+func TestFailover_UsesUnconfirmedServerOnlyIfThereIsNoOther(t *testing.T) {
+	behind := fakeSource(t, map[string]string{"configuration": `{"client_port":2181}`, "backup_barrier": unconfirmedBarrier})
+	current := fakeSource(t, map[string]string{"configuration": `{"client_port":2181}`, "backup_barrier": confirmedBarrier})
 	k := &run{servers: []*source{behind, current}}
-	k.SyncWithLeader = func(_ context.Context, of *config.Config) (string, func(), error) {
-		if of == behind.cfg {
-			return "", nil, &fs.PathError{Op: "open", Path: "key.pem", Err: fs.ErrPermission}
-		}
-		return "", func() {}, nil
-	}
 	var asked []*source
 	log := func(context.Context) error {
-		if asked = append(asked, k.source); k.source == current {
-			return &logGapError{"it is gone"}
-		}
-		return nil
+		asked = append(asked, k.source)
+		return &logGapError{why: "it is gone"}
 	}
-	var gone *logGapError
-	if err := k.tryEachServer(t.Context(), log); !errors.As(err, &gone) || !slices.Equal(asked, []*source{current}) {
-		t.Errorf("copying the log: error %v, %d servers asked; want a log gap, and only the up-to-date server asked", err, len(asked))
+	err := k.tryEachServer(t.Context(), log)
+	if _, gone := errors.AsType[*logGapError](err); !gone || allLackLog(err) || !slices.Equal(asked, []*source{current}) {
+		t.Errorf("got %v after asking %d servers; want a gap that is not certain, from the confirmed server alone", err, len(asked))
 	}
-	if err := k.tryEachServer(t.Context(), func(context.Context) error { return nil }); err != nil || k.source != current || k.done.SyncErr != nil {
-		t.Errorf("copying a snapshot: error %v, from the lagging server: %v; want nil and false", err, k.source == behind)
+	k = &run{servers: []*source{behind, fakeSource(t, nil)}}
+	if err := k.tryEachServer(t.Context(), func(context.Context) error { return nil }); err != nil || k.source != behind {
+		t.Errorf("without a confirmed server: got %v, want the unconfirmed one to be used", err)
 	}
 }
 
 // TestNewBackup_RemovesPartialSnapshot: if one server fails in the middle of a snapshot and another sends its own, the backup has only the latter.
 func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
-	answers := map[string]string{"configuration": `{"client_port":2181,"error":null}`, "voting_view": `{"current_config":{},"error":null}`, "snapshot": "0x7 has a part and more"}
+	answers := map[string]string{"configuration": `{"client_port":2181,"error":null}`, "voting_view": `{"current_config":{},"error":null}`,
+		"backup_barrier": confirmedBarrier, "snapshot": "0x7 has a part and more"}
 	broken := fakeSource(t, answers)
-	answers = map[string]string{"configuration": answers["configuration"], "voting_view": answers["voting_view"], "snapshot": "0x8 has all"}
-	k := &run{Options: Options{Destination: filepath.Join(t.TempDir(), "backup")}, servers: []*source{broken, fakeSource(t, answers)}, m: new(Manifest)}
-	if err := k.begin(t.Context()); err != nil {
+	answers = map[string]string{"configuration": answers["configuration"], "voting_view": answers["voting_view"],
+		"backup_barrier": confirmedBarrier, "snapshot": "0x8 has all"}
+	to := filepath.Join(t.TempDir(), "backup")
+	if _, err := takeFrom(t.Context(), []*source{broken, fakeSource(t, answers)}, Options{Store: &Store{storage: directory(to)}}); err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(k.Destination, snapshotDir, "*"))
+	files, err := filepath.Glob(filepath.Join(to, snapshotDir, "*"))
 	if err != nil || len(files) != 1 || filepath.Base(files[0]) != "snapshot.8" {
 		t.Errorf("snapshots = %v, %v, want only snapshot.8", files, err)
 	}
 }
 
-// Two first backups to one directory race. The slower one must leave the finished backup unchanged, and remove its own
-// temporary directory.
+// Two first backups to one directory race. The slower one must leave the finished backup unchanged.
 func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
-	unfinished := filepath.Join(t.TempDir(), "unfinished")
-	for _, dir := range []string{to, unfinished} {
-		k := &run{Options: Options{Destination: to}, dir: directory(dir), servers: []*source{fakeSource(t, nil)}, m: new(Manifest)}
-		if err := k.begin(t.Context()); err == nil || !strings.Contains(err.Error(), "finished while this one was starting") {
-			t.Error(err)
-		}
-		if _, _, err := m.rebuild(directory(to), m.Zxid); err != nil {
-			t.Error(err)
-		}
+	k := &run{Options: Options{Store: &Store{storage: directory(to)}}, servers: []*source{fakeSource(t, nil)}}
+	if err := k.createDirectory(t.Context()); !errors.Is(err, errConflict) {
+		t.Errorf("got %v, want a conflict", err)
 	}
-	if _, err := os.Stat(unfinished); !os.IsNotExist(err) {
-		t.Errorf("the temporary backup directory was not removed: Stat error = %v", err)
+	if _, _, err := m.rebuild(directory(to), m.Zxid); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -142,7 +130,7 @@ func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 // never receives it in clear text.
 func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"server_id":1,"client_port":2181,"error":null}`)
+		fmt.Fprint(w, `{"server_id":1,"client_port":2181,"unconfirmed":"no leader"}`)
 	}))
 	defer server.Close()
 	at := func(host string) *source {
@@ -150,15 +138,12 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 	}
 	own, other := at("zk1.example"), at("zk2.example")
 	other.remote = true
-	behind := func(context.Context, *config.Config) (string, func(), error) {
-		return "", nil, errors.New("nobody has logged in")
-	}
 	for _, servers := range [][]*source{{own}, {own, other}} {
-		own.reached = false
-		k := &run{Options: Options{SyncWithLeader: behind}, servers: servers}
+		own.close()
+		k := &run{servers: servers}
 		var asked []*source
 		err := k.tryEachServer(t.Context(), func(context.Context) error { asked = append(asked, k.source); return nil })
-		if err != nil || len(asked) != 1 || asked[0] != own || other.reached {
+		if err != nil || len(asked) != 1 || asked[0] != own || other.barrier != nil {
 			t.Errorf("with %d servers: error %v, asked %v; want only the zoo.cfg's own server asked", len(servers), err, asked)
 		}
 	}

@@ -26,6 +26,19 @@ type storage interface {
 	// publish atomically replaces the manifest if it still has the given version, "" for none. It returns errConflict
 	// if another writer was faster.
 	publish(content []byte, version string) (newVersion string, err error)
+	manifestCopy() ([]byte, error)
+	putManifestCopy(content []byte) error
+	// removeManifest removes what is left of a timeline that has no files.
+	removeManifest() error
+	// sub returns the storage of a subdirectory, and laterTimelines the numbers of the timelines in timelinesDir.
+	sub(name string) storage
+	laterTimelines() ([]int, error)
+	// prepareWriting is called at the start of each backup.
+	prepareWriting() error
+	// checkFree returns an error if a location without a backup holds other files.
+	checkFree() error
+	// lock excludes other writers if the storage is exclusive. It returns errLocked if one is at work.
+	lock() (unlock func(), err error)
 	// exclusive reports whether writers exclude each other with a lock. If not, every upload needs a unique name.
 	exclusive() bool
 	open(name string) (io.ReadCloser, error)
@@ -34,6 +47,8 @@ type storage interface {
 	put(name string, from io.Reader) error
 	list(prefix string) (names []string, err error)
 	remove(name string) error
+	// abortUploads removes the parts of interrupted uploads, which list does not show.
+	abortUploads(abandoned func(name string) bool) error
 }
 
 // errConflict means that another writer has published a manifest since this one was read.
@@ -44,6 +59,15 @@ type Store struct {
 	storage
 	// Progress shows how much is read and written; it may be nil.
 	Progress *progress.Meter
+	// Timeline is the timeline to read; 0 for the only one that can be meant.
+	Timeline int
+
+	writer writerState
+
+	// The following fields are set if the Store stands for one timeline of a location.
+	selected   int       // its number
+	newestZxid Zxid      // the highest zxid in any timeline of the location; set by SelectTimeline
+	rebuilt    *Manifest // see rebuildOnce
 }
 
 // IsURL reports whether a location is a URL rather than a directory.
@@ -51,23 +75,35 @@ func IsURL(location string) bool { return urlScheme.MatchString(location) }
 
 var urlScheme = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*://`)
 
+// CheckLocation returns an error if a location is neither a directory nor a valid S3 URL.
+func CheckLocation(location string) error {
+	switch {
+	case s3.IsURL(location):
+		_, _, err := s3.ParseURL(location)
+		return err
+	case IsURL(location):
+		return fmt.Errorf("the URL scheme %s is not supported for backups: use a directory or s3://BUCKET/PREFIX, "+
+			"and set a custom S3 endpoint in AWS_ENDPOINT_URL", urlScheme.FindString(location))
+	case strings.HasPrefix(strings.ToLower(location), "s3:/"): // as a directory, it would silently keep the backup on this machine
+		return errors.New("invalid S3 URL: want s3://BUCKET/PREFIX, with two slashes")
+	}
+	return nil
+}
+
 // Open returns the Store for a directory or for s3://bucket/prefix, without accessing it. Cancelling ctx aborts the
 // Store's later S3 requests.
 func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
-	if !IsURL(location) {
-		if strings.HasPrefix(strings.ToLower(location), "s3:/") { // as a directory, it would silently keep the backup on this machine
-			return nil, errors.New("invalid S3 URL: want s3://BUCKET/PREFIX, with two slashes")
-		}
-		return &Store{storage: directory(location)}, nil
+	if err := CheckLocation(location); err != nil {
+		return nil, err
 	}
-	if !s3.IsURL(location) {
-		return nil, fmt.Errorf("the URL scheme %s is not supported for backups: use a directory or s3://BUCKET/PREFIX, and set a custom S3 endpoint in AWS_ENDPOINT_URL", urlScheme.FindString(location))
+	if !IsURL(location) {
+		return &Store{storage: directory(location)}, nil
 	}
 	b, err := s3.Open(location, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Store{storage: &bucket{Bucket: b, ctx: ctx}}, nil
+	return &Store{storage: &bucket{bucketClient: &bucketClient{objects: b, ctx: ctx}}}, nil
 }
 
 // meter returns the progress meter of a storage; it may be nil.
@@ -153,7 +189,8 @@ type checksumReader struct {
 func (c *checksumReader) Read(b []byte) (int, error) {
 	n, err := c.from.Read(b)
 	c.hash.Write(b[:n])
-	if c.bytes += int64(n); err != nil && err != io.EOF {
+	c.bytes += int64(n)
+	if err != nil && err != io.EOF {
 		c.failed = err
 	}
 	return n, err

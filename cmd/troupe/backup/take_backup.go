@@ -5,14 +5,11 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
+	"math/rand/v2"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"troupe/actors/config"
-	"troupe/persistence/durable"
 )
 
 // Options are the options of TakeBackup.
@@ -21,9 +18,9 @@ type Options struct {
 	Destination string // the directory that holds the backup
 	// Store, if not nil, is used instead of Destination.
 	Store *Store
-	// Continuous means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
-	// and a long log triggers a new snapshot.
-	Continuous    bool
+	// Interval is the time between continuous backups, or 0 for a one-off backup. In a continuous backup, unresponsive
+	// servers time out sooner, small logs are merged, and a long log triggers a new snapshot.
+	Interval      time.Duration
 	ForceSnapshot bool          // copy a snapshot even if the log since the last backup would do
 	Retention     time.Duration // retention period; 0 keeps everything
 	// OtherServers are the configurations of other servers of the ensemble.
@@ -34,59 +31,114 @@ type Options struct {
 	// TLS returns the TLS settings that present the user's certificate to the server at the given host, or nil if the
 	// user has no certificate.
 	TLS func(of *config.Config, host string) (*tls.Config, error)
-	// SyncWithLeader syncs a server with its leader. It returns the data of /zookeeper/config if a reconfig has changed it,
-	// and a function that TakeBackup calls when it is done with the server.
+	// SyncWithLeader syncs a server of an earlier release with its leader. It returns the data of /zookeeper/config if a
+	// reconfig has changed it, and a function that TakeBackup calls when it is done with the server.
 	SyncWithLeader func(context.Context, *config.Config) (list string, end func(), err error)
+
+	clock  func() time.Time // this machine's wall clock; nil for time.Now
+	random *rand.Rand       // nil for the global source
+}
+
+func (o *Options) localTime() time.Time {
+	if o.clock == nil {
+		return time.Now().Round(0)
+	}
+	return o.clock()
+}
+
+func (o *Options) jitter(limit time.Duration) time.Duration {
+	if o.random == nil {
+		return rand.N(limit)
+	}
+	return time.Duration(o.random.Int64N(int64(limit)))
 }
 
 // Result is the result of TakeBackup.
 type Result struct {
-	Zxid              Zxid // zxid of the last transaction in the backup
+	Zxid              Zxid      // zxid of the last transaction in the backup
+	Time              time.Time // the backup has every write acknowledged before this time, by the leader's clock
+	Timeline          int
+	StartedTimeline   bool // the ensemble has branched off an earlier timeline, and this is its first backup
 	Bytes             int64
 	AddedTransactions int    // transactions that were added
 	CopiedSnapshot    bool   // a snapshot was copied
 	LogGapReason      string // why the log could not be continued; "" if it could
+	RebuiltBecause    string // why the manifest had to be rebuilt; "" if it was intact
 	PrunedFiles       int    // files that were removed because of Options.Retention
 	MergedLogs        int    // logs that were merged into one
 	CleanupErr        error  // why files could not be merged or removed; the backup itself is complete
 
-	Source, FailedSources string        // the server that was used, and the errors of those tried before it; "" if the first one succeeded
-	SyncErr               error         // why the source server could not be synced with its leader, and so may lack the latest writes
-	LocalClockAhead       time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
+	// Source is the server that was used, and FailedSources has the errors of those tried before it. Both are "" if the
+	// first one succeeded.
+	Source, FailedSources string
+	LocalClockAhead       time.Duration // how far this machine's clock is ahead of the leader's, if that is implausibly far
+}
+
+// writerState is what a continuous backup remembers from one backup to the next.
+type writerState struct {
+	coveredUntil time.Time            // the end of the ensemble's timeline when it was last read
+	tidied       time.Time            // when the other timelines were last looked after
+	unrelated    map[string]time.Time // see unrelatedRecheck
+}
+
+func (w *writerState) rememberUnrelated(pair string) {
+	if w.unrelated == nil || len(w.unrelated) > maxAncestors {
+		w.unrelated = make(map[string]time.Time)
+	}
+	w.unrelated[pair] = time.Now()
 }
 
 // run holds the state of one call of TakeBackup.
 type run struct {
 	Options
-	servers []*source
-	*source         // the server from which data are being copied
-	dir     storage // where the backup's files are written
-	m       *Manifest
-	// snapshotTxn identifies the last transaction of the snapshot that this run has copied; nil if there is none.
-	snapshotTxn *TxnID
-	done        Result
+	servers  []*source
+	*source               // the server from which data are being copied
+	ensemble *barrier     // the barrier of the first server that has responded in this attempt
+	diverged map[int]bool // the timelines whose last transaction the servers' WAL contradicts
+	gapSeen  time.Time    // when this run first found that the reachable servers lack the log
 
-	uploads    []string // the files that this run has written
-	publishing bool     // publishing has begun, so the uploads must not be removed
+	number int       // the timeline that is being written
+	dir    storage   // its files
+	m      *Manifest // its manifest
+
+	snapshot        *copiedSnapshot // copied but not published yet; kept from one attempt to the next
+	snapshotsCopied int
+	reserved        string   // suffix of this run's reservation for a snapshot; "" if it has none
+	reservedIn      timeline // the timeline of that reservation
+	done            Result
 }
 
 // TakeBackup backs up the ensemble of cfg. The first backup to a location copies a snapshot, and later ones add the
-// transactions since. A failure leaves the existing backup as it was.
-func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (_ *Result, err error) {
+// transactions since. It succeeds only if a quorum has confirmed that the backup is current. A failure leaves the
+// existing backup intact.
+func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (*Result, error) {
 	if o.Store == nil {
 		o.Store = &Store{storage: directory(o.Destination)}
 	}
-	o.Destination = o.Store.String()
-	t := &run{Options: o, dir: o.Store, m: new(Manifest)}
-	if t.servers, err = newSources(cfg, &o); err != nil {
+	if d, ok := o.Store.storage.(directory); ok {
+		path, err := filepath.Abs(string(d))
+		if err != nil {
+			return nil, err
+		}
+		o.Store.storage = directory(path)
+	}
+	servers, err := newSources(cfg, &o)
+	if err != nil {
 		return nil, err
 	}
+	return takeFrom(ctx, servers, o)
+}
+
+func takeFrom(ctx context.Context, servers []*source, o Options) (*Result, error) {
+	t := &run{Options: o, servers: servers, diverged: make(map[int]bool)}
 	defer t.close()
 	defer o.Store.Progress.Stop()
-	if b, ok := o.Store.storage.(*bucket); ok {
-		err = t.update(ctx, b)
-	} else {
-		err = t.toDirectory(ctx)
+	err := o.Store.prepareWriting()
+	if err == nil {
+		err = t.retryConflicts(ctx)
+	}
+	if unreleased := t.dropSnapshot(); err == nil {
+		t.done.CleanupErr = errors.Join(t.done.CleanupErr, unreleased)
 	}
 	if err != nil {
 		return nil, err
@@ -95,215 +147,203 @@ func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (_ *Result, 
 }
 
 func (t *run) close() {
+	t.ensemble = nil
 	for _, s := range t.servers {
 		s.close()
 	}
 }
 
-func (t *run) toDirectory(ctx context.Context) (err error) {
-	if t.Destination, err = filepath.Abs(t.Destination); err != nil {
-		return err
-	}
-	t.dir = &Store{directory(t.Destination), meter(t.dir)}
-	if IsBackupDir(t.Destination) {
-		return t.add(ctx)
-	}
-	if err := checkFree(t.Destination); err != nil {
-		return err
-	}
-	return t.begin(ctx)
-}
+const (
+	// maxAttempts limits how often a writer starts again because another one was faster.
+	maxAttempts = 10
+	// maxSnapshots limits how many snapshots one backup copies.
+	maxSnapshots = 3
+)
 
-// inProgressFile marks a directory in which a first backup is being written.
-const inProgressFile = "backup" + unfinished
-
-// checkFree returns an error unless a directory is missing, is empty, or holds only an interrupted first backup.
-func checkFree(dir string) error {
-	there, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	ours := slices.ContainsFunc(there, func(e fs.DirEntry) bool { return e.Name() == inProgressFile })
-	for _, e := range there {
-		if !ours && e.Name() != "lost+found" {
-			return fmt.Errorf("refusing to write to %s: it contains files that are not a backup; use a new directory", dir)
-		}
-	}
-	return nil
-}
-
-// begin takes the first backup to a directory. A new directory is renamed into place when it is complete. An existing
-// one is written directly, because it may be a mount point.
-func (t *run) begin(ctx context.Context) (err error) {
-	dir := t.Destination
-	if _, err := os.Stat(t.Destination); err != nil {
-		parent, name := filepath.Split(t.Destination)
-		if err := durable.MkdirAll(parent, 0o755); err != nil {
+// retryConflicts takes the backup. If another writer is faster, it starts again from that writer's manifest.
+func (t *run) retryConflicts(ctx context.Context) error {
+	for conflicts := 0; ; {
+		err := t.attempt(ctx)
+		var wait time.Duration
+		switch {
+		case errors.Is(err, errGapPostponed):
+			wait = t.gapGrace() / 10
+		case errors.Is(err, errBranched):
+		case t.Interval > 0 && errors.Is(err, errLocked) && conflicts < maxAttempts:
+			conflicts++
+			wait = t.jitter(min(t.Interval, time.Minute)/2 + 1)
+		case errors.Is(err, errConflict) && conflicts < maxAttempts:
+			conflicts++
+			wait = t.jitter(time.Duration(conflicts) * 100 * time.Millisecond)
+		default:
 			return err
 		}
-		dir = filepath.Join(parent, unfinishedName(name))
-	}
-	t.dir = &Store{directory(dir), meter(t.dir)}
-	if err := durable.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	release, err := lockDir(dir)
-	if err != nil {
-		return err
-	}
-	defer release()
-	if IsBackupDir(t.Destination) { // another backup has finished since TakeBackup checked
-		err := fmt.Errorf("another backup to %s finished while this one was starting: try again", t.Destination)
-		if dir != t.Destination {
-			err = errors.Join(err, t.abandon(dir))
+		t.close() // commit another barrier, since a competing backup may have seen later zxids
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(wait):
 		}
-		return err
 	}
-	mark := filepath.Join(dir, inProgressFile)
-	if err = errors.Join(os.WriteFile(mark, nil, 0o600), t.m.clear(t.dir)); err == nil {
-		err = t.tryEachServer(ctx, t.copySnapshot)
-	}
-	if err == nil {
-		err = errors.Join(t.m.clear(t.dir), t.m.store(t.dir)) // a server that failed may have left a partial file
-	}
-	if err == nil {
-		err = os.Remove(mark)
-	}
-	if err == nil && dir != t.Destination {
-		err = os.Rename(dir, t.Destination)
-	}
-	if err != nil {
-		return errors.Join(err, t.abandon(dir))
-	}
-	return errors.Join(durable.SyncDir(t.Destination), durable.SyncDir(filepath.Dir(t.Destination)))
 }
 
-// abandon removes what a first backup has written to dir.
-func (t *run) abandon(dir string) error {
-	if dir != t.Destination {
-		return os.RemoveAll(dir)
-	}
-	var err error
-	for _, name := range []string{manifestFile, snapshotDir, logDir, inProgressFile} {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
-	}
-	return err
-}
-
-// unfinishedName returns the temporary name of a new backup directory, within the file system's length limit.
-func unfinishedName(name string) string {
-	const limit = 200
-	if len(name) > limit {
-		name = name[:limit]
-	}
-	return "." + name + unfinished
-}
-
-// add appends to the existing backup in a directory.
-func (t *run) add(ctx context.Context) error {
-	release, err := lockDir(t.Destination)
+// attempt finds the ensemble's timeline, adds to it, and cleans up. It reads the manifests before it commits the barrier,
+// so an ensemble that is behind a timeline does not continue it.
+func (t *run) attempt(ctx context.Context) error {
+	t.done = Result{RebuiltBecause: t.done.RebuiltBecause}
+	all, err := t.Store.timelines()
 	if err != nil {
 		return err
 	}
-	defer release()
-	if t.m, err = read(t.dir); err != nil {
-		return err
-	}
-	if err := errors.Join(t.m.clear(t.dir), os.RemoveAll(filepath.Join(t.Destination, inProgressFile))); err != nil {
-		return err
-	}
-	if err := t.advance(ctx); err != nil {
-		if m, bad := read(t.dir); bad == nil {
-			return errors.Join(fmt.Errorf("%w; the existing backup is unchanged, and ends at zxid %v", err, m.Zxid), m.clear(t.dir))
+	if len(all) == 0 {
+		if err := t.Store.checkFree(); err != nil {
+			return err
 		}
+	}
+	if err := t.tryEachServer(ctx, func(context.Context) error { return nil }); err != nil {
 		return err
 	}
-	t.compactAndClean()
+	if len(all) == 0 && t.Store.exclusive() {
+		return t.createDirectory(ctx)
+	}
+	line, err := t.chooseTimeline(ctx, all)
+	if err != nil {
+		return err
+	}
+	unlock, err := line.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	t.number, t.dir, t.m = line.number, line.dir, line.m
+	if t.m.State == stateActive {
+		t.Store.writer.coveredUntil = t.m.Time
+	}
+	if err := t.prepareTimeline(); err != nil {
+		return err
+	}
+	mergeSuffix, err := t.advance(ctx)
+	if err != nil {
+		return t.cleanUpAfter(err)
+	}
+	t.compactAndClean(mergeSuffix)
+	if t.barrier.Unconfirmed != "" {
+		return t.errIncomplete()
+	}
+	t.done.CleanupErr = errors.Join(t.done.CleanupErr, t.tidyOtherTimelines(all))
 	return nil
 }
 
-// advance adds the transactions since the last backup or, if no server has them any more, a new snapshot. Then it
-// publishes the manifest.
-func (t *run) advance(ctx context.Context) (err error) {
-	known, began := t.m.last(), time.Now()
-	if t.ForceSnapshot = t.ForceSnapshot || t.snapshotDue(began); t.ForceSnapshot {
-		err = t.tryEachServer(ctx, t.copySnapshot) // copy the snapshot before the log, so that the log includes the snapshot's zxid
+// errIncomplete returns the error for a backup that has copied what a server without a quorum had.
+func (t *run) errIncomplete() error {
+	others := ""
+	if t.done.FailedSources != "" {
+		others = ". The servers that were tried: " + t.done.FailedSources
 	}
-	if err == nil {
-		err = t.extend(ctx, known, began)
+	return fmt.Errorf("the backup is not current: %w. It has the writes until %s, zxid %v%s",
+		t.barrier.errUnconfirmed(), form(t.done.Time), t.done.Zxid, others)
+}
+
+// lock excludes other writers from a timeline in a directory, and returns errConflict if one has changed the manifest
+// since it was read.
+func (l timeline) lock() (unlock func(), err error) {
+	unlock, err = l.dir.lock()
+	if err != nil || !l.dir.exclusive() {
+		return unlock, err
 	}
-	if _, gone := errors.AsType[*logGapError](err); gone {
-		why := err.Error()
-		if err = nil; !t.done.CopiedSnapshot {
-			err = t.tryEachServer(ctx, t.copySnapshot)
-		}
-		if t.done.CopiedSnapshot && err == nil {
-			t.done.LogGapReason, t.m.LastTxn = why, t.snapshotTxn
-			err = t.sameEnsemble()
-		}
+	now, err := load(l.dir)
+	if errors.Is(err, errNoBackup) {
+		now, err = new(Manifest), nil
+	}
+	if err == nil && (now.Generation != l.m.Generation || now.Zxid != l.m.Zxid) {
+		err = errConflict
 	}
 	if err != nil {
+		unlock()
+		return nil, err
+	}
+	return unlock, nil
+}
+
+// prepareTimeline publishes a rebuilt manifest, and removes what earlier backups have left behind.
+func (t *run) prepareTimeline() error {
+	if why := t.m.rebuiltBecause; why != "" {
+		if err := t.m.store(t.dir); err != nil {
+			return err
+		}
+		t.done.RebuiltBecause = why
+	}
+	if t.dir.exclusive() {
+		return t.m.clear(t.dir)
+	}
+	if t.m.Generation > 0 || t.m.State == stateActive {
+		if err := t.m.removeLeftovers(t.dir, maxLeftovers); err != nil && !errors.Is(err, errCleanup) { // compactAndClean reports that
+			return err
+		}
+	}
+	t.m.expireReservations(t.ensemble.leaderNow(), t.reserved)
+	return nil
+}
+
+// cleanUpAfter removes the files of a failed backup from a directory, and returns the backup's error.
+func (t *run) cleanUpAfter(err error) error {
+	if !t.dir.exclusive() {
 		return err
 	}
-	t.done.LocalClockAhead = t.clockAhead
-	t.prune(t.toServerTime(began))
-	return t.publish()
+	t.snapshot = nil
+	m, unread := load(t.dir)
+	if unread != nil {
+		return err
+	}
+	if m.State == stateActive {
+		err = fmt.Errorf("%w; the existing backup is unchanged, and ends at zxid %v", err, m.Zxid)
+	}
+	return errors.Join(err, m.clear(t.dir))
 }
 
-func (t *run) publish() error {
-	t.publishing = true
-	err := t.m.store(t.dir)
-	t.done.Zxid = t.m.Zxid
-	return err
+// maxUnmergedLogs is the number of logs from which even one-off backups to a directory are merged. Up to that, the
+// earliest releases can read the backup.
+const maxUnmergedLogs = 10_000
+
+// publish applies retention, and publishes the manifest. If logs are due to be merged, it reserves that work, and
+// returns the suffix for the merged file's name.
+func (t *run) publish() (mergeSuffix string, err error) {
+	m, b := t.m, t.barrier
+	if b.Unconfirmed == "" {
+		t.prune(t.retentionTime())
+		m.LeaderAheadMillis = b.leaderAhead.Milliseconds()
+	}
+	m.recordEnsemble(b)
+	if t.Interval > 0 || m.IntervalMillis == 0 { // a one-off backup beside continuous ones does not replace their settings
+		m.IntervalMillis, m.RetentionMillis = t.Interval.Milliseconds(), t.Retention.Milliseconds()
+	}
+	merges := t.Interval > 0 || !t.dir.exclusive() || len(m.Logs) > maxUnmergedLogs
+	if first, end := m.mergeable(); merges && first < end && (t.dir.exclusive() || !m.isReserved(workMerge)) {
+		mergeSuffix = m.reserve(workMerge, b.leaderNow(), t.lease(workMerge))
+	}
+	if err := m.store(t.dir); err != nil {
+		return "", err
+	}
+	t.snapshot, t.reserved = nil, ""
+	t.done.Zxid, t.done.Time, t.done.Timeline, t.done.LocalClockAhead = m.Zxid, m.Time, t.number, -b.leaderAhead
+	return mergeSuffix, nil
 }
 
-// compactAndClean merges logs and removes garbage after a manifest was published. One-off backups to a directory are
-// not merged, so that earlier releases can read them.
-func (t *run) compactAndClean() {
-	var err error
-	if t.Continuous || !t.dir.exclusive() {
-		t.done.MergedLogs, err = t.m.compact(t.dir)
-	}
-	if err == nil { // after a failed merge, the manifest in memory may differ from the published one
-		err = t.m.clear(t.dir)
-	}
-	if !errors.Is(err, errConflict) { // after a conflict, the other writer cleans up
-		t.done.CleanupErr = err
-	}
-}
-
-// minReplayBytes is the minimum size of the logs since the last snapshot at which a continuous backup copies a new
-// snapshot.
-const minReplayBytes = 512 << 20
-
-// snapshotDue reports whether the backup needs a new snapshot, either so that retention can remove old files or to keep
-// restores fast.
-func (t *run) snapshotDue(now time.Time) bool {
-	newest := len(t.m.Snapshots) - 1
-	if s := &t.m.Snapshots[newest]; t.Continuous {
-		if logged := t.m.bytes(s.Zxid, t.m.Zxid) - s.Bytes; logged == 0 || logged > max(minReplayBytes, 2*s.Bytes) {
-			return logged > 0
+// compactAndClean merges logs, removes garbage and updates the copy of the manifest, after a manifest was published.
+func (t *run) compactAndClean(mergeSuffix string) {
+	var mergeErr error
+	if mergeSuffix != "" {
+		var current *Manifest
+		current, t.done.MergedLogs, mergeErr = t.m.compact(t.dir, mergeSuffix)
+		if current == nil { // the merged file may have been published, so t.m must not decide what is garbage
+			t.done.CleanupErr = mergeErr
+			return
 		}
+		t.m = current
 	}
-	return t.Retention > 0 && t.m.ages(now, t.Retention)[newest] >= t.Retention/2
-}
-
-// prune removes files from the manifest that are only needed for states older than Options.Retention.
-func (t *run) prune(now time.Time) {
-	if t.Retention <= 0 {
-		return
+	err := errors.Join(t.m.storeCopy(t.dir), t.m.clear(t.dir))
+	if t.done.CopiedSnapshot || mergeSuffix != "" {
+		err = errors.Join(err, t.dir.abortUploads(t.m.isGarbage(t.dir)))
 	}
-	m, first := t.m, 0
-	for i, age := range m.ages(now, t.Retention) {
-		if age >= t.Retention {
-			first = i
-		}
-	}
-	before := len(m.Snapshots) + len(m.Logs)
-	m.Snapshots = m.Snapshots[first:]
-	m.Logs = slices.DeleteFunc(m.Logs, func(l LogFile) bool { return l.LastZxid <= m.Snapshots[0].Zxid })
-	t.done.PrunedFiles = before - len(m.Snapshots) - len(m.Logs)
+	t.done.CleanupErr = errors.Join(mergeErr, err)
 }

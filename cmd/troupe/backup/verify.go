@@ -25,18 +25,20 @@ type ZxidRange struct {
 	From      RestorePoint `json:"from"`
 	To        RestorePoint `json:"to"`
 	GapReason string       `json:"why,omitempty"` // for a gap: why it cannot be restored
+	Timeline  int          `json:"timeline"`
 }
 
 // Report says what can be restored from a backup.
 type Report struct {
-	Location         string      `json:"location"`
-	Format           int         `json:"format"`
-	Snapshots        int         `json:"snapshots"`
-	Logs             int         `json:"logs"`
-	Bytes            int64       `json:"bytes"`
-	RestorableRanges []ZxidRange `json:"ranges"`
-	Gaps             []ZxidRange `json:"gaps"`
-	DamagedFiles     []string    `json:"damage"`
+	Location         string            `json:"location"`
+	Format           int               `json:"format"`
+	Snapshots        int               `json:"snapshots"`
+	Logs             int               `json:"logs"`
+	Bytes            int64             `json:"bytes"`
+	Timelines        []TimelineSummary `json:"timelines"`
+	RestorableRanges []ZxidRange       `json:"ranges"`
+	Gaps             []ZxidRange       `json:"gaps"`
+	DamagedFiles     []string          `json:"damage"`
 	// Replay holds the results of replaying the backup; only Verify sets it.
 	Replay *ReplayStats `json:"replay,omitempty"`
 }
@@ -57,9 +59,8 @@ type ReplayStats struct {
 // damage maps the name of each unusable backup file to the reason.
 type damage map[string]string
 
-// ListRanges reports the restorable ranges of a backup. It checks that all files exist and have the right size, without
-// reading them.
-func (s *Store) ListRanges() (*Report, error) {
+// listTimeline is ListRanges for one timeline.
+func (s *Store) listTimeline() (*Report, error) {
 	m, bad, err := s.survey()
 	if err != nil {
 		return nil, err
@@ -98,26 +99,27 @@ func (s *Store) survey() (m *Manifest, bad damage, err error) {
 func (m *Manifest) report(dir storage, bad damage) *Report {
 	r := &Report{Location: dir.String(), Format: m.Format, Snapshots: len(m.Snapshots), Logs: len(m.Logs), Bytes: m.bytes(0, m.Zxid),
 		RestorableRanges: []ZxidRange{}, Gaps: []ZxidRange{}, DamagedFiles: []string{}}
+	if m.rebuiltBecause != "" {
+		r.DamagedFiles = append(r.DamagedFiles, m.rebuiltBecause+"; this report comes from the other files, and the next backup rewrites it")
+	}
 	for _, p := range m.files() {
 		if why := bad[p.File]; why != "" {
 			r.DamagedFiles = append(r.DamagedFiles, why)
 		}
 	}
-	usable := &Manifest{Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s SnapshotFile) bool { return bad[s.File] != "" }),
-		Logs: slices.DeleteFunc(slices.Clone(m.Logs), func(l LogFile) bool { return bad[l.File] != "" })}
+	usable := &Manifest{Zxid: m.Zxid, Time: m.Time,
+		Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s SnapshotFile) bool { return bad[s.File] != "" }),
+		Logs:      slices.DeleteFunc(slices.Clone(m.Logs), func(l LogFile) bool { return bad[l.File] != "" })}
 	at := RestorePoint{m.Snapshots[0].Zxid, m.Snapshots[0].newest().UTC()}
 	gap := func(to RestorePoint) {
 		if to.Zxid > at.Zxid {
-			r.Gaps = append(r.Gaps, ZxidRange{at, to, m.whyGap(at.Zxid, to.Zxid, bad)})
+			r.Gaps = append(r.Gaps, ZxidRange{From: at, To: to, GapReason: m.whyGap(at.Zxid, to.Zxid, bad)})
 		}
 	}
 	for _, s := range usable.restorableRanges() {
 		from := RestorePoint{s.Zxid, s.newest().UTC()}
 		gap(from)
 		at = RestorePoint{s.end, slices.MaxFunc([]time.Time{s.until, from.Time}, time.Time.Compare).UTC()}
-		if s.end == m.Zxid && m.Time.After(at.Time) {
-			at.Time = m.Time
-		}
 		r.RestorableRanges = append(r.RestorableRanges, ZxidRange{From: from, To: at})
 	}
 	gap(RestorePoint{m.Zxid, m.Time})
@@ -138,9 +140,8 @@ func (m *Manifest) whyGap(after, before Zxid, bad damage) string {
 	return "the log was not copied: the servers no longer had it, or the ensemble was restored"
 }
 
-// Verify rebuilds every state of a backup from its files, and compares the tree with the digests that the servers reported.
-// Damage is part of the report; an error means that the backup could not be examined.
-func (s *Store) Verify() (*Report, error) {
+// verifyTimeline is Verify for one timeline.
+func (s *Store) verifyTimeline() (*Report, error) {
 	const maxAttempts = 5
 	for attempt := 1; ; attempt++ {
 		m, bad, err := s.survey()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -67,11 +68,25 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 	return all, nil
 }
 
+// These limits apply to --auth-file, which may name a device or the wrong file by mistake.
+const (
+	maxAuthFileBytes = 64 << 10
+	maxCredentials   = 100
+)
+
 // readCredentials returns the credentials in a file, in whatever encoding an editor has saved it.
 func readCredentials(path string) ([]string, error) {
-	data, err := os.ReadFile(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, maxAuthFileBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxAuthFileBytes {
+		return nil, fmt.Errorf("%s exceeds the limit of %d KiB: want a line such as digest:super:PASSWORD", path, maxAuthFileBytes>>10)
 	}
 	text, err := properties.Decode(data)
 	if err != nil {
@@ -90,6 +105,11 @@ var errNoScheme = errors.New("invalid credential: want a scheme and a user befor
 func parseCredentials(text string) (all []string, err error) {
 	for line := range strings.Lines(text) {
 		switch line = strings.TrimRight(strings.TrimLeft(line, " \t"), "\r\n"); {
+		case strings.Contains(line, ":") && len(all) == maxCredentials:
+			return nil, fmt.Errorf("more than %d credentials", maxCredentials)
+		case strings.ContainsFunc(withoutPassword(line), func(r rune) bool { return !unicode.IsGraphic(r) }):
+			// Prompts and errors show the scheme and the user, so they must be safe on a terminal.
+			return nil, fmt.Errorf("the scheme or user of credential %d has a control character", len(all)+1)
 		case strings.Contains(line, ":"):
 			all = append(all, line)
 		case line != "":
@@ -97,6 +117,12 @@ func parseCredentials(text string) (all []string, err error) {
 		}
 	}
 	return all, nil
+}
+
+// withoutPassword returns the scheme and user of a credential.
+func withoutPassword(credential string) string {
+	parts := strings.SplitN(credential, ":", 3)
+	return strings.Join(parts[:min(2, len(parts))], ":")
 }
 
 // promptPassword reads a password from the terminal without echo. If a signal ends the process meanwhile, the

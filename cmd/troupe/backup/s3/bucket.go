@@ -8,12 +8,12 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -27,6 +27,9 @@ type Bucket struct {
 	core         *minio.Core
 	name, prefix string
 	used         atomic.Pointer[credentials.Value] // the latest credentials, kept to redact them from error messages
+
+	wantsBareETag atomic.Bool // the store compares If-Match with the unquoted ETag
+	writeSpacing  time.Duration
 }
 
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
@@ -42,7 +45,7 @@ func (b *Bucket) failure(op, name string, err error) error {
 	switch answer, _ := errors.AsType[minio.ErrorResponse](err); {
 	case answer.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
-	case answer.StatusCode == http.StatusPreconditionFailed, answer.Code == "ConditionalRequestConflict":
+	case answer.StatusCode == http.StatusPreconditionFailed:
 		err = ErrPreconditionFailed
 	case errors.Is(err, context.Canceled):
 		err = context.Canceled
@@ -68,13 +71,20 @@ func (b *Bucket) redact(text string) string {
 	return text
 }
 
-// Get opens an object, and returns its ETag. Reading resumes after a broken connection.
-func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, string, error) {
+// Object is an open object.
+type Object struct {
+	io.ReadCloser
+	ETag string
+	Size int64 // negative if it is unknown
+}
+
+// Get opens an object. Reading resumes after a broken connection.
+func (b *Bucket) Get(ctx context.Context, name string) (*Object, error) {
 	body, info, _, err := b.core.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 	if err != nil {
-		return nil, "", b.failure("read", name, err)
+		return nil, b.failure("read", name, err)
 	}
-	return &download{ReadCloser: body, ctx: ctx, bucket: b, name: name, etag: info.ETag, size: info.Size}, info.ETag, nil
+	return &Object{&download{ReadCloser: body, ctx: ctx, bucket: b, name: name, etag: info.ETag, size: info.Size}, info.ETag, info.Size}, nil
 }
 
 type download struct {
@@ -88,7 +98,8 @@ type download struct {
 func (d *download) Read(p []byte) (int, error) {
 	for attempt := 1; d.offset != d.size; attempt++ {
 		n, err := d.ReadCloser.Read(p)
-		if d.offset += int64(n); n > 0 || err == nil {
+		d.offset += int64(n)
+		if n > 0 || err == nil {
 			return n, nil // a read error will recur on the next call
 		}
 		if err == io.EOF && d.size < 0 {
@@ -104,21 +115,24 @@ func (d *download) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
+// resume requests the rest of the object. It compares ETags itself, because stores disagree on the form of If-Match.
 func (d *download) resume() error {
 	var o minio.GetObjectOptions
-	err := o.SetMatchETag(d.etag)
-	if err == nil && d.offset > 0 {
-		err = o.SetRange(d.offset, 0)
+	if d.offset > 0 {
+		if err := o.SetRange(d.offset, 0); err != nil {
+			return err
+		}
 	}
+	body, info, _, err := d.bucket.core.GetObject(d.ctx, d.bucket.name, d.bucket.prefix+d.name, o)
 	if err != nil {
 		return err
 	}
-	body, _, _, err := d.bucket.core.GetObject(d.ctx, d.bucket.name, d.bucket.prefix+d.name, o)
-	if err == nil {
-		_ = d.ReadCloser.Close() // the connection is already broken, so ignore the error
-		d.ReadCloser = body
+	_ = d.ReadCloser.Close() // the connection is already broken, so ignore the error
+	d.ReadCloser = body
+	if info.ETag != d.etag {
+		return minio.ErrorResponse{StatusCode: http.StatusPreconditionFailed}
 	}
-	return err
+	return nil
 }
 
 // checksums returns the MD5 and SHA-256 with which the store verifies an upload. Buckets with Object Lock require MD5.
@@ -130,8 +144,13 @@ func checksums(content []byte) (md5Base64, sha256Hex string) {
 func (b *Bucket) putOnce(ctx context.Context, name string, content []byte, o minio.PutObjectOptions) (etag string, err error) {
 	short, long := checksums(content)
 	o.DisableContentSha256 = true // no streaming signature: the checksum is known
-	info, err := b.core.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(content), int64(len(content)), short, long, o)
-	return info.ETag, b.failure("write", name, err)
+	for attempt := 1; ; attempt++ {
+		info, err := b.core.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(content), int64(len(content)), short, long, o)
+		if !isContended(err) || attempt == maxAttempts {
+			return info.ETag, b.failure("write", name, err)
+		}
+		b.awaitWriteSpacing(ctx)
+	}
 }
 
 // Put uploads an object atomically. An error from the reader is returned unchanged. Put does not use the MinIO client's
@@ -172,35 +191,6 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 		_ = b.core.AbortMultipartUpload(ctx, b.name, key, upload) // if the abort fails, a later AbortUploads cleans up
 	}
 	return err
-}
-
-// CompareAndSwap replaces an object if its ETag equals etag or, if etag is "", creates it if it does not exist. It
-// returns the new ETag. After any error, even ErrPreconditionFailed, the write may have succeeded, because a request whose
-// response was lost is retried.
-func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error) {
-	var o minio.PutObjectOptions
-	if etag == "" {
-		o.SetMatchETagExcept("*")
-	} else {
-		o.SetMatchETag(etag)
-	}
-	return b.putOnce(ctx, name, content, o)
-}
-
-// CheckConditionalWrites returns an error unless the store enforces the conditions of CompareAndSwap. It leaves a small object with the given name.
-func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error {
-	content := []byte("Troupe checks with this object that the store enforces conditional writes.\n")
-	if err := b.Put(ctx, name, bytes.NewReader(content)); err != nil {
-		return err
-	}
-	for _, etag := range []string{"", strings.Repeat("0", 32)} {
-		if _, err := b.CompareAndSwap(ctx, name, content, etag); err == nil {
-			return fmt.Errorf("the S3 service that hosts %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups could damage each other: upgrade the service, or back up to a directory", b)
-		} else if !errors.Is(err, ErrPreconditionFailed) {
-			return err
-		}
-	}
-	return nil
 }
 
 // List calls visit for the objects whose names begin with prefix, until it returns false.

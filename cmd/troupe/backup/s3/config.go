@@ -1,4 +1,5 @@
-// Package s3 is the client of an S3-compatible object store that backups use. It is configured by the AWS_* environment variables.
+// Package s3 is the client of an S3-compatible object store that backups use. It is configured by the AWS_* environment
+// variables and by ~/.aws/config.
 //
 // A missing object is fs.ErrNotExist. Every failure of the store is an *fs.PathError whose text has no credentials.
 package s3
@@ -15,7 +16,6 @@ import (
 	"net/url"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -43,37 +43,62 @@ type Options struct {
 // IsURL reports whether a location starts with s3://.
 func IsURL(location string) bool { return strings.HasPrefix(strings.ToLower(location), scheme) }
 
+// ParseURL splits s3://bucket/prefix. A prefix that is not empty ends with a slash.
+func ParseURL(location string) (bucket, prefix string, err error) {
+	bucket, prefix, _ = strings.Cut(location[len(scheme):], "/")
+	if strings.ContainsAny(bucket, ":@") || strings.Contains(prefix, "?") { // the error does not quote the URL, which may contain a secret
+		return "", "", errors.New("invalid S3 URL: want s3://BUCKET/PREFIX; " +
+			"set the endpoint and the credentials in the AWS_* environment variables, not in the URL")
+	}
+	if err := s3utils.CheckValidBucketName(bucket); err != nil {
+		return "", "", fmt.Errorf("%s: %w", location, err)
+	}
+	return bucket, strings.TrimPrefix(strings.Trim(path.Clean("/"+prefix), "/")+"/", "/"), nil
+}
+
 // Open returns a client for the objects below s3://bucket/prefix. It sends no request.
 func Open(location string, o Options) (*Bucket, error) {
-	name, prefix, _ := strings.Cut(location[len(scheme):], "/")
-	if strings.ContainsAny(name, ":@") || strings.Contains(prefix, "?") { // the error does not quote the URL, which may contain a secret
-		return nil, errors.New("invalid S3 URL: want s3://BUCKET/PREFIX; set the endpoint and the credentials in the AWS_* environment variables, not in the URL")
-	}
-	if err := s3utils.CheckValidBucketName(name); err != nil {
-		return nil, fmt.Errorf("%s: %w", location, err)
-	}
-	endpoint, region, err := endpointOf(o)
+	name, prefix, err := ParseURL(location)
 	if err != nil {
 		return nil, err
 	}
-	transport, err := newTransport()
+	p, err := loadProfile()
 	if err != nil {
 		return nil, err
 	}
-	provider, err := credentialsOf(o, transport)
+	endpoint, region, err := endpointOf(o, p)
 	if err != nil {
 		return nil, err
 	}
-	b := &Bucket{name: name}
-	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: credentials.New(recordingProvider{provider, b}), Secure: endpoint.Scheme == "https",
-		Region: region, Transport: transport, MaxRetries: maxAttempts})
+	transport, err := newTransport(cmp.Or(env("AWS_CA_BUNDLE"), p.caBundle))
+	if err != nil {
+		return nil, err
+	}
+	provider, err := credentialsOf(o, p, transport)
+	if err != nil {
+		return nil, err
+	}
+	b := &Bucket{name: name, prefix: prefix, writeSpacing: WriteSpacing}
+	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: credentials.New(recordingProvider{provider, b}),
+		Secure: endpoint.Scheme == "https", Region: region, Transport: bareETagTransport{transport}, MaxRetries: maxAttempts})
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a client for the S3 endpoint: %w", err)
 	}
-	if prefix = strings.Trim(path.Clean("/"+prefix), "/"); prefix != "" {
-		b.prefix = prefix + "/"
+	// The client would otherwise replace any endpoint of Amazon's with the dual-stack one, which VPC endpoints do not serve.
+	if given, _ := givenEndpoint(p); given != "" {
+		b.core.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+	} else if strings.EqualFold(cmp.Or(env("AWS_USE_DUALSTACK_ENDPOINT"), p.dualStack), "false") {
+		b.core.SetS3EnableDualstack(false)
 	}
 	return b, nil
+}
+
+// givenEndpoint returns the endpoint that the user has configured, or "", and the name of that setting.
+func givenEndpoint(p profile) (endpoint, setting string) {
+	if endpoint = env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"); endpoint != "" {
+		return endpoint, "AWS_ENDPOINT_URL"
+	}
+	return p.endpoint, "endpoint_url in " + p.file
 }
 
 func env(names ...string) string {
@@ -85,9 +110,9 @@ func env(names ...string) string {
 	return ""
 }
 
-func endpointOf(o Options) (endpoint *url.URL, region string, err error) {
-	region = env("AWS_REGION", "AWS_DEFAULT_REGION")
-	given := env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
+func endpointOf(o Options, p profile) (endpoint *url.URL, region string, err error) {
+	region = cmp.Or(env("AWS_REGION", "AWS_DEFAULT_REGION"), p.region)
+	given, setting := givenEndpoint(p)
 	if given == "" {
 		host := "s3.amazonaws.com" // the library finds the bucket's regional endpoint
 		if strings.HasPrefix(region, "cn-") {
@@ -97,10 +122,10 @@ func endpointOf(o Options) (endpoint *url.URL, region string, err error) {
 	}
 	u, err := url.Parse(given)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, "", errors.New("invalid AWS_ENDPOINT_URL: want https://HOST or https://HOST:PORT, without a user or a path")
+		return nil, "", fmt.Errorf("invalid %s: want https://HOST or https://HOST:PORT, without a user or a path", setting)
 	}
 	if local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback(); u.Scheme == "http" && !local && !o.AllowHTTP {
-		return nil, "", fmt.Errorf("AWS_ENDPOINT_URL is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", u)
+		return nil, "", fmt.Errorf("%s is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", setting, u)
 	}
 	if s3utils.IsAmazonEndpoint(*u) { // the library finds the region in the host name, or asks for the bucket's location
 		return u, region, nil
@@ -108,7 +133,7 @@ func endpointOf(o Options) (endpoint *url.URL, region string, err error) {
 	return u, cmp.Or(region, "us-east-1"), nil
 }
 
-func newTransport() (*http.Transport, error) {
+func newTransport(bundle string) (*http.Transport, error) {
 	t := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: stallTimeout / 2,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
@@ -117,7 +142,7 @@ func newTransport() (*http.Transport, error) {
 			}
 			return stallConn{c}, nil
 		}}
-	if bundle := env("AWS_CA_BUNDLE"); bundle != "" {
+	if bundle != "" {
 		pem, err := os.ReadFile(bundle)
 		if err != nil {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
@@ -145,14 +170,12 @@ func (c stallConn) Write(b []byte) (int, error) {
 
 // credentialsOf chooses one source of credentials, in the order of AWS's SDKs. It never falls back to another one, so that
 // a mistake is reported instead of changing the identity.
-func credentialsOf(o Options, transport *http.Transport) (credentials.Provider, error) {
+func credentialsOf(o Options, p profile, transport *http.Transport) (credentials.Provider, error) {
 	direct := transport.Clone()
 	direct.Proxy = nil // metadata services are link-local
-	file := env("AWS_SHARED_CREDENTIALS_FILE")
-	if home, err := os.UserHomeDir(); file == "" && err == nil {
-		file = filepath.Join(home, ".aws", "credentials")
-	}
+	file := awsFile("AWS_SHARED_CREDENTIALS_FILE", "credentials")
 	_, missing := os.Stat(file)
+	hasContainerCredentials := env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != ""
 	switch id, secret := env("AWS_ACCESS_KEY_ID"), env("AWS_SECRET_ACCESS_KEY"); {
 	case id != "" && secret != "":
 		return &credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret, SessionToken: env("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}}, nil
@@ -160,9 +183,13 @@ func credentialsOf(o Options, transport *http.Transport) (credentials.Provider, 
 		return nil, errors.New("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither")
 	case env("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		return &credentials.IAM{Endpoint: env("AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"), Client: &http.Client{Transport: transport}}, nil
-	case missing == nil || env("AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE") != "":
-		return sharedFile{&credentials.FileAWSCredentials{Filename: file}}, nil
-	case env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
+	case p.assumesRole && missing != nil && !o.AllowInstanceMetadata && !hasContainerCredentials:
+		return nil, fmt.Errorf("the AWS profile %q assumes a role, which is not supported: set credential_process in the profile", p.name)
+	case p.hasCredentials: // the client merges both files, as AWS's SDKs do
+		return sharedFile{&credentials.FileAWSCredentials{}, p.file}, nil
+	case missing == nil || env("AWS_SHARED_CREDENTIALS_FILE") != "" || env("AWS_PROFILE") != "" && !p.isConfigured():
+		return sharedFile{&credentials.FileAWSCredentials{Filename: file}, file}, nil
+	case hasContainerCredentials:
 		return &credentials.IAM{Client: &http.Client{Transport: direct}}, nil
 	case o.AllowInstanceMetadata:
 		return &credentials.IAM{Endpoint: strings.TrimRight(env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), Client: &http.Client{Transport: direct}}, nil
@@ -174,13 +201,14 @@ func credentialsOf(o Options, transport *http.Transport) (credentials.Provider, 
 // the parser's error quotes the offending line, which may hold a secret.
 type sharedFile struct {
 	*credentials.FileAWSCredentials
+	path string
 }
 
 // RetrieveWithCredContext implements credentials.Provider.
 func (f sharedFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	v, err := f.FileAWSCredentials.RetrieveWithCredContext(c)
 	if _, unreadable := errors.AsType[*os.PathError](err); !unreadable && (err != nil || v.AccessKeyID == "" || v.SecretAccessKey == "") {
-		err = fmt.Errorf("the AWS credentials file %s is malformed, or has no keys for the profile %q", f.Filename, cmp.Or(env("AWS_PROFILE"), "default"))
+		err = fmt.Errorf("the AWS credentials file %s is malformed, or has no keys for the profile %q", f.path, cmp.Or(env("AWS_PROFILE"), "default"))
 	}
 	return v, err
 }

@@ -61,13 +61,16 @@ func TestCredentials_UseOneAWSProviderAndAreRedactedFromErrors(t *testing.T) {
 		metadata bool
 		want     string
 	}{
-		"none":           {want: "no credentials for S3"},
-		"half":           {env: map[string]string{"AWS_SECRET_ACCESS_KEY": secretKey}, want: "set both"},
-		"variables":      {env: map[string]string{"AWS_ACCESS_KEY_ID": keyID, "AWS_SECRET_ACCESS_KEY": secretKey + "\n", "AWS_SESSION_TOKEN": token}, want: "signed: true"},
-		"metadata":       {metadata: true, want: "signed: true"},
-		"web identity":   {env: map[string]string{"AWS_WEB_IDENTITY_TOKEN_FILE": file(t, "jwt"), "AWS_ROLE_ARN": "arn:aws:iam::1:role/r"}, want: "signed: true"},
-		"profile":        {env: map[string]string{"AWS_PROFILE": "p", "AWS_SHARED_CREDENTIALS_FILE": file(t, "[p]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)}, want: "signed: true"},
-		"malformed file": {env: map[string]string{"AWS_SHARED_CREDENTIALS_FILE": file(t, "[default]\n"+secretKey+"\n")}, want: "is malformed"},
+		"none":         {want: "no credentials for S3"},
+		"half":         {env: map[string]string{"AWS_SECRET_ACCESS_KEY": secretKey}, want: "set both"},
+		"variables":    {env: map[string]string{"AWS_ACCESS_KEY_ID": keyID, "AWS_SECRET_ACCESS_KEY": secretKey + "\n", "AWS_SESSION_TOKEN": token}, want: "signed: true"},
+		"metadata":     {metadata: true, want: "signed: true"},
+		"web identity": {env: map[string]string{"AWS_WEB_IDENTITY_TOKEN_FILE": file(t, "jwt"), "AWS_ROLE_ARN": "arn:aws:iam::1:role/r"}, want: "signed: true"},
+		"profile":      {env: map[string]string{"AWS_PROFILE": "p", "AWS_SHARED_CREDENTIALS_FILE": file(t, "[p]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)}, want: "signed: true"},
+		"config file": {env: map[string]string{"AWS_CONFIG_FILE": file(t, "[default]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)},
+			want: "signed: true"},
+		"malformed config": {env: map[string]string{"AWS_CONFIG_FILE": file(t, "[default]\n"+secretKey+"\n")}, want: "is malformed"},
+		"malformed file":   {env: map[string]string{"AWS_SHARED_CREDENTIALS_FILE": file(t, "[default]\n"+secretKey+"\n")}, want: "is malformed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := mock(t)
@@ -76,7 +79,7 @@ func TestCredentials_UseOneAWSProviderAndAreRedactedFromErrors(t *testing.T) {
 			}
 			b, err := Open("s3://bucket/prefix", Options{AllowInstanceMetadata: c.metadata})
 			if err == nil {
-				_, _, err = b.Get(t.Context(), "object")
+				_, err = b.Get(t.Context(), "object")
 			}
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("got %v, want %q", err, c.want)
@@ -114,7 +117,7 @@ func TestEndpoint_DefaultRegionAppliesOnlyToOtherStoresThanAmazon(t *testing.T) 
 	mock(t)
 	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "", "https://store.invalid": "us-east-1"} {
 		t.Setenv("AWS_ENDPOINT_URL", endpoint)
-		if _, region, err := endpointOf(Options{}); err != nil || region != want {
+		if _, region, err := endpointOf(Options{}, profile{}); err != nil || region != want {
 			t.Errorf("%s: region = %q, %v, want %q", endpoint, region, err, want)
 		}
 	}

@@ -1,0 +1,123 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// barrier is a server's response to the admin command backup_barrier, with which every backup starts. The server has all
+// writes that were acknowledged before TimeMillis.
+type barrier struct {
+	// Unconfirmed says why no quorum has committed the barrier. TimeMillis is then that of an earlier transaction.
+	Unconfirmed string `json:"unconfirmed"`
+	Zxid        Zxid   `json:"zxid"`
+	TimeMillis  int64  `json:"time_ms"` // by the leader's clock; 0 if unknown
+
+	ClusterID    string   `json:"cluster_id"`
+	Ancestors    []string `json:"ancestors"` // cluster ids of the ensembles that the data were restored from
+	Imported     bool     `json:"imported"`  // the ensemble began with a restore or an import
+	Tenures      []Tenure `json:"tenures"`   // the server's epoch history
+	OldestMillis int64    `json:"oldest_ms"` // time of the oldest transaction in the server's WAL
+	Membership   string   `json:"membership"`
+
+	legacy      bool          // the server's release has no barrier command, so only times and Membership are set
+	serverTime  time.Time     // the server's own clock
+	received    time.Time     // when the response arrived, for measuring durations
+	leaderAhead time.Duration // how far the leader's clock is ahead of this machine's; 0 within clockTolerance
+}
+
+// Tenure identifies the leader of an epoch: see peermsg.LeaderTenure.
+type Tenure struct {
+	Epoch wire.Epoch `json:"epoch"`
+	ID    uint64     `json:"id,string"`
+}
+
+func (b *barrier) history() (h peermsg.EpochHistory) {
+	for _, t := range b.Tenures {
+		h = append(h, peermsg.LeaderTenure{First: t.Epoch, Number: t.ID})
+	}
+	return h
+}
+
+// currentTenure returns the tenure in which the barrier was committed, or nil if that is unknown.
+func (b *barrier) currentTenure() *Tenure {
+	epoch := wire.Zxid(b.Zxid).Epoch()
+	for _, t := range slices.Backward(b.Tenures) {
+		if t.Epoch <= epoch {
+			return &Tenure{epoch, t.ID}
+		}
+	}
+	return nil
+}
+
+// coveredUntil returns the time before which every acknowledged write is in a copy that was made after the barrier, and
+// that ends with the given transaction, which may be nil. A committed transaction follows all writes that were
+// acknowledged before its timestamp, so the result is true even if the server lags behind its leader.
+func (b *barrier) coveredUntil(last *TxnID) time.Time {
+	millis := b.TimeMillis
+	if last != nil {
+		millis = max(millis, last.Time)
+	}
+	if millis == 0 {
+		return b.serverTime.UTC()
+	}
+	return time.UnixMilli(millis).UTC()
+}
+
+// leaderNow estimates the current time on the leader's clock.
+func (b *barrier) leaderNow() time.Time { return b.coveredUntil(nil).Add(time.Since(b.received)) }
+
+// errUnconfirmed means that a server may lack the latest writes.
+var errUnconfirmed = errors.New("no quorum has confirmed that the server has the latest writes")
+
+func (b *barrier) errUnconfirmed() error { return fmt.Errorf("%w: %s", errUnconfirmed, b.Unconfirmed) }
+
+// clockTolerance is how far the clocks of the leader and of the backup's machine may differ without a warning.
+const clockTolerance = time.Minute
+
+// commitBarrier has the server commit a barrier. A server of an earlier release is synced through its client port.
+func (s *source) commitBarrier(ctx context.Context, o *Options) (*barrier, error) {
+	b, before := new(barrier), o.localTime()
+	err := s.ask(ctx, "backup_barrier", b)
+	if err != nil && strings.Contains(err.Error(), "Unknown command") {
+		b, err = s.syncLegacyServer(ctx, o), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	b.serverTime, b.received = s.serverTime, time.Now()
+	if b.Unconfirmed != "" {
+		return b, nil
+	}
+	leader := b.coveredUntil(nil)
+	if ahead := leader.Sub(o.localTime()); ahead > clockTolerance {
+		b.leaderAhead = ahead
+	} else if behind := before.Sub(leader); behind > clockTolerance {
+		b.leaderAhead = -behind
+	}
+	return b, nil
+}
+
+// syncLegacyServer does the work of a barrier for a server that lacks the command. The session that it opens is a
+// transaction, and gives the backup the leader's time.
+func (s *source) syncLegacyServer(ctx context.Context, o *Options) *barrier {
+	b := &barrier{legacy: true}
+	if !s.cfg.Ensemble() {
+		b.TimeMillis = s.serverTime.UnixMilli()
+	}
+	if o.SyncWithLeader != nil {
+		var err error
+		b.Membership, s.closeSession, err = o.SyncWithLeader(ctx, s.cfg)
+		if err != nil {
+			b.Unconfirmed = err.Error()
+		}
+	}
+	return b
+}

@@ -1,0 +1,94 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"troupe/persistence/durable"
+)
+
+// inProgressFile marks a directory in which a first backup is being written.
+const inProgressFile = "backup" + unfinished
+
+// checkFree returns an error unless a directory is missing, is empty, or holds only an interrupted first backup.
+func (d directory) checkFree() error {
+	there, err := os.ReadDir(string(d))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	ours := slices.ContainsFunc(there, func(e fs.DirEntry) bool { return e.Name() == inProgressFile })
+	for _, e := range there {
+		if !ours && e.Name() != "lost+found" && e.Name() != lockFile {
+			return fmt.Errorf("refusing to write to %s: it contains files that are not a backup; use a new directory", d)
+		}
+	}
+	return nil
+}
+
+// createDirectory takes the first backup to a directory. A new directory is renamed into place when it is complete. An
+// existing one is written directly, because it may be a mount point.
+func (t *run) createDirectory(ctx context.Context) error {
+	final := t.Store.String()
+	dir := final
+	if _, err := os.Stat(final); err != nil {
+		parent, name := filepath.Split(final)
+		if err := durable.MkdirAll(parent, 0o755); err != nil {
+			return err
+		}
+		dir = filepath.Join(parent, unfinishedName(name))
+	}
+	t.number, t.dir, t.m = 1, &Store{storage: directory(dir), Progress: t.Store.Progress}, &Manifest{State: statePending}
+	unlock, err := t.dir.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if IsBackupDir(final) {
+		if dir != final {
+			return errors.Join(errConflict, os.RemoveAll(dir))
+		}
+		return errConflict
+	}
+	mark := filepath.Join(dir, inProgressFile)
+	if err = errors.Join(os.WriteFile(mark, nil, 0o600), t.m.clear(t.dir)); err == nil {
+		_, err = t.start(ctx)
+	}
+	if err == nil {
+		err = errors.Join(t.m.storeCopy(t.dir), t.m.clear(t.dir)) // a server that failed may have left a partial file
+	}
+	if err == nil && dir != final {
+		err = os.Rename(dir, final)
+	}
+	if err != nil {
+		return errors.Join(err, abandonDirectory(dir, final))
+	}
+	if err := errors.Join(durable.SyncDir(final), durable.SyncDir(filepath.Dir(final))); err != nil || t.barrier.Unconfirmed == "" {
+		return err
+	}
+	return t.errIncomplete()
+}
+
+// abandonDirectory removes what a first backup has written to dir.
+func abandonDirectory(dir, final string) (err error) {
+	if dir != final {
+		return os.RemoveAll(dir)
+	}
+	for _, name := range []string{manifestCopyFile, manifestFile, snapshotDir, logDir, inProgressFile, lockFile} {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+	}
+	return err
+}
+
+// unfinishedName returns the temporary name of a new backup directory, within the file system's length limit.
+func unfinishedName(name string) string {
+	const limit = 200
+	return "." + name[:min(len(name), limit)] + unfinished
+}

@@ -1,0 +1,46 @@
+package backup
+
+import (
+	"context"
+	"io"
+
+	"troupe/actors/config"
+	"troupe/wire/schema"
+)
+
+// tail fetches the transactions after the end of the backup from the running servers, and calls the callback for each.
+func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o Options, do func(*schema.Record) error) error {
+	servers, err := newSources(cfg, &o)
+	if err != nil {
+		return err
+	}
+	t := &run{Options: o, servers: servers, dir: dir, m: m}
+	defer t.close()
+	mark, err := m.continuationMark(dir)
+	if err != nil {
+		return err
+	}
+	err = t.tryEachServer(ctx, func(ctx context.Context) error {
+		log, err := t.transactions(ctx, mark.Zxid, 0)
+		if err != nil {
+			return err
+		}
+		defer log.Close()
+		c := newLogReader(log, *mark, m.Zxid)
+		for err = c.skipKnown(); err == nil && Zxid(c.at) < log.upto; {
+			var r *schema.Record
+			if r, _, err = readRecord(c.in, c.at); err == nil {
+				c.at, err = r.Zxid, do(r)
+			}
+		}
+		if err == io.EOF {
+			err = io.ErrUnexpectedEOF
+		}
+		return err
+	})
+	if IsAuthError(err) && o.Auth != "" {
+		o.Auth = "" // retry without the user's credentials, as the server's own OS user
+		return tail(ctx, dir, m, cfg, o, do)
+	}
+	return err
+}

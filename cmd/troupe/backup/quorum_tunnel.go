@@ -1,0 +1,75 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/security/tlsstore"
+)
+
+// useQuorumPort directs later requests through the server's quorum port, for a server whose admin port is unreachable.
+func (s *source) useQuorumPort() error {
+	security, err := quorumSecurity(s.cfg)
+	if err != nil {
+		return err
+	}
+	addresses := strings.Split(s.quorumAddress, "|")
+	dial := func(ctx context.Context, _, _ string) (_ net.Conn, err error) {
+		for _, address := range addresses {
+			c, failed := dialTunnel(ctx, address, security)
+			if failed == nil {
+				return c, nil
+			}
+			err = errors.Join(err, failed)
+		}
+		return nil, err
+	}
+	s.client.CloseIdleConnections()
+	s.client = http.Client{Transport: &http.Transport{DialContext: dial, ResponseHeaderTimeout: responseTimeout}}
+	s.url, s.tunneled = "http://"+addresses[0]+"/commands", true
+	// Passwords, tickets and certificates are only for the admin port. A secret of the zoo.cfg can take their place.
+	s.certificate, s.usesClientCert, s.usesKerberos, s.verified = nil, false, false, false
+	if len(secretsOf(s.cfg)) > 0 {
+		s.auth = "ip"
+	}
+	return nil
+}
+
+func dialTunnel(ctx context.Context, address string, security link.Security) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	defer cancel()
+	c, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return link.OpenBackupTunnel(ctx, c, address, security)
+}
+
+// quorumSecurity returns the credentials with which the server of a configuration authenticates to its peers.
+func quorumSecurity(cfg *config.Config) (link.Security, error) {
+	q := cfg.QuorumTLS
+	switch {
+	case q == nil && len(cfg.QuorumSecret) == 0:
+		return link.AuthByAddress(), nil
+	case q == nil:
+		return link.AuthBySecret(cfg.QuorumSecret, cfg.QuorumSecrets()...)
+	}
+	own, err := tlsstore.Open(q.KeyStore, q.TrustStore)
+	if err != nil {
+		return link.Security{}, fmt.Errorf("quorum TLS: %v", err) // not wrapped: an *fs.PathError stands for the backup's storage
+	}
+	security := link.AuthByCertificates(own).CheckRevocation(q.TrustStore.Revocation)
+	if q.AnyName {
+		security = security.SkipHostnameVerification()
+	}
+	if q.NoReverseLookup {
+		security = security.NoReverseLookup()
+	}
+	return security, nil
+}
