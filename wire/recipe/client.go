@@ -117,16 +117,22 @@ func (c *Client) maintain() {
 	servers := slices.Clone(c.options.Servers)
 	rand.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
 	resume := c.options
-	resume.ConnectTimeout = cmp.Or(resume.ConnectTimeout, max(resume.SessionTimeout/10, time.Second))
+	timeout := resume.SessionTimeout // as granted, once a server has answered
 	var active *session
 	var disconnectedAt time.Time
 	var failures []error // of the current pass over the servers
 	outage := false
 	for attempt := 0; c.lifetime.Err() == nil; attempt++ {
-		if time.Since(disconnectedAt) > resume.SessionTimeout {
-			// An ensemble that was rebuilt has lower zxids, and would refuse this client forever.
-			resume.LastZxidSeen = 0
+		// While a lease may still be saved, a server that hangs must not use it up. Later, slow servers get their time.
+		connectTimeout := max(timeout/10, time.Second)
+		if active == nil {
+			connectTimeout = 2 * time.Second
 		}
+		if time.Since(disconnectedAt) > timeout && attempt >= len(servers) {
+			connectTimeout = max(connectTimeout, 5*time.Second)
+			resume.LastZxidSeen = 0 // an ensemble that was rebuilt has lower zxids, and would refuse this client forever
+		}
+		resume.ConnectTimeout = cmp.Or(c.options.ConnectTimeout, connectTimeout)
 		resume.Servers = []string{servers[attempt%len(servers)]}
 		conn, err := dial(c.lifetime, resume, active)
 		if errors.Is(err, client.ErrSessionExpired) && active != nil {
@@ -145,13 +151,13 @@ func (c *Client) maintain() {
 				c.onRetry(fmt.Errorf("no server is available: %w", errors.Join(failures...)))
 			}
 			failures = nil
-			sleep(c.lifetime, resume.SessionTimeout/50)
+			sleep(c.lifetime, min(timeout/50, time.Second))
 			continue
 		}
 		if outage {
 			c.onRetry(nil)
 		}
-		active, failures, outage = conn.session, nil, false
+		active, timeout, failures, outage = conn.session, conn.SessionTimeout(), nil, false
 		conn.keepAlive(c.lifetime)
 		resume.Session, resume.Password, resume.LastZxidSeen = conn.SessionID(), conn.Password(), conn.LastZxid()
 		disconnectedAt = time.Now()
