@@ -95,7 +95,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 		if client != nil {
 			_ = closeSession(client, closeTimeout/4) // the session holds nothing but a place in the queue, and expires by itself
 		}
-		return failed(err)
+		return l.exitAfter(err)
 	}
 	result, err := l.runUnder(lock, cmd)
 	lost := context.Cause(lock.Context())
@@ -117,7 +117,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 // acquire connects, and waits for the lock. The client is not nil if it has connected.
 func (l *lockCommand) acquire(ctx context.Context, cmd *cobra.Command) (*recipe.Client, *recipe.Lock, error) {
 	started := time.Now()
-	if l.wait > 0 && (l.connectTimeout == 0 || l.connectTimeout > l.wait) {
+	if l.wait > 0 && (!cmd.Flags().Changed("connect-timeout") || l.connectTimeout == 0 || l.connectTimeout > l.wait) {
 		l.connectTimeout = l.wait
 	}
 	client, err := l.connect(ctx, cmd)

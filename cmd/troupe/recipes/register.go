@@ -77,7 +77,7 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 		_ = closeSession(r.client, closeTimeout/4) // runRegistered has reported an entry that may remain
 	}
 	if err != nil {
-		return failed(err)
+		return r.exitAfter(err)
 	}
 	return r.exitLike(result)
 }

@@ -118,20 +118,36 @@ func (w *wrapper) exitLike(result supervisor.Result) error {
 	if result.StartError != 0 {
 		return cannotStart(w.command.Args[0], result.StartError)
 	}
-	if result.Signal == syscall.SIGINT && term.IsTerminal(syscall.Stdin) {
-		// After Ctrl-C, a shell leaves a loop or a script only if its child has died of the signal. A script's shell also
-		// has to get the signal itself, which it has not while the command had the terminal.
-		target := os.Getpid()
-		if result.HadTerminal {
-			target = -syscall.Getpgrp()
-		}
-		signal.Reset(syscall.SIGINT)
-		if syscall.Kill(target, syscall.SIGINT) == nil {
-			time.Sleep(100 * time.Millisecond) // another thread may handle the signal, unless it is ignored
-		}
+	if result.Signal == syscall.SIGINT {
+		dieOfCtrlC(result.HadTerminal)
 	}
 	if result.Status() == 0 {
 		return nil
 	}
 	return &ExitError{Status: result.Status()}
+}
+
+// exitAfter returns the error that makes this process end after a failed or interrupted wait.
+func (w *wrapper) exitAfter(err error) error {
+	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil && exit.Status == 128+int(syscall.SIGINT) {
+		dieOfCtrlC(false)
+	}
+	return failed(err)
+}
+
+// dieOfCtrlC ends this process by SIGINT if it runs in a terminal, because a shell leaves a loop or a script only if its
+// child has died of that signal. A script's shell also has to get the signal itself, which it has not if the wrapped
+// command had the terminal.
+func dieOfCtrlC(commandHadTerminal bool) {
+	if !term.IsTerminal(syscall.Stdin) {
+		return
+	}
+	target := os.Getpid()
+	if commandHadTerminal {
+		target = -syscall.Getpgrp()
+	}
+	signal.Reset(syscall.SIGINT)
+	if syscall.Kill(target, syscall.SIGINT) == nil {
+		time.Sleep(100 * time.Millisecond) // another thread may handle the signal, unless it is ignored
+	}
 }
