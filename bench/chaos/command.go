@@ -26,7 +26,7 @@ const long = `Inject faults into an ensemble of real processes, and check what i
   troupe chaos --servers 5 --for 10m --faults kill-leader,isolate-leader --seed 42
   troupe chaos --target apache --faults kill-leader,kill-follower
   troupe chaos --target troupe,apache --rounds 5 --for 2m
-  troupe chaos --workload recipes             competing holders of 'troupe lock'
+  troupe chaos --workload recipes --for 3m    competing holders of 'troupe lock'
   troupe chaos --list                         list all faults and checks
 
 The command starts the servers, each as a process. If this machine allows network

@@ -95,7 +95,7 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 			return events, err
 		}
 		if s.Fault.info().has(hitsClients) {
-			s.Duration = 0 // these faults last until they have had their effect
+			s.Duration = 0 // these faults last until they have had their effect, so the time may end before the plan
 		}
 		fault := name(s.Fault, s.ConcurrentFault)
 		var kept *holder // in every other step, one holder tries to keep the lock throughout
@@ -130,7 +130,7 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 		healthy := w.recovers(ctx, fault)
 		err = report.Progressf(o.Progress, "%7.1f s  %-21s for %.1f s: %d grants so far%s",
 			event.InjectedAt.Seconds(), fault, (event.RepairedAt - event.InjectedAt).Seconds(), w.grantCount(), outcome)
-		if err != nil || !healthy {
+		if err != nil || !healthy || time.Since(w.began) > o.Duration {
 			return events, err
 		}
 	}
