@@ -117,3 +117,10 @@ func TestTerminal_IsReturnedToAShellWithoutJobControl(t *testing.T) {
 	term.press("\x04", "back")
 	term.press("two\n", "shell:two")
 }
+
+func TestTerminal_CtrlCEndsAWaitAndItsLoop(t *testing.T) {
+	t.Parallel()
+	term := openTerminal(t, "bash", "--norc", "-i")
+	term.press("troupe lock /job -- bash -c 'while :; do troupe lock -v /job -- true; done'\n", "waiting for /job")
+	term.press(ctrlC, "prompt>")
+}
