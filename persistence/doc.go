@@ -21,7 +21,6 @@
 //	<dataDir>/troupe/current           names the active generation of snapshot and log, if it is not the first
 //	<dataDir>/troupe/voters            the quorum rules that this server has used (metadata)
 //	<dataDir>/troupe/membership        the server id and last configuration of a self-managed server (metadata)
-//	<dataDir>/troupe/unasked           the voters that were unreachable at bootstrap (metadata)
 //	<dataDir>/troupe/left              the clusters whose data a restore has replaced here (metadata)
 //	<dataDir>/troupe/restored          the backup that the data descend from (metadata)
 //	<dataDir>/troupe/dns-cache         the last DNS answers about the other servers (metadata)

@@ -132,7 +132,9 @@ func (w *world) restoreEnsemble(empty bool) {
 	}
 	w.restoring = w.servers()
 	leftover := func(o *node) bool {
-		return w.listsBystander(o) || o.isClone && o.alive || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address())
+		// With ensemble.size=1, a restored server takes a probe as a sign that it belongs to a running ensemble.
+		probed := o.size == 1 && w.plan.includes(ReplaceFailedMachines, ListedByOtherEnsemble)
+		return probed || w.listsBystander(o) || o.isClone && o.alive || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address())
 	}
 	if slices.ContainsFunc(w.nodes, leftover) {
 		w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no member of the old ensemble

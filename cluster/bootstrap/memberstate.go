@@ -15,6 +15,7 @@ type MemberState struct {
 	ServerID                         wire.ServerID
 	Config, InitialCluster           string
 	EnsembleExists, Leaving, HasLeft bool
+	AbsentVoters                     string
 }
 
 // Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.

@@ -19,6 +19,7 @@ import (
 	"troupe/actors/clientconn/gateway"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
@@ -223,7 +224,7 @@ func checkDescriptors(cfg *config.Config, sockets int, errs io.Writer) {
 
 // compareLists warns about differences between the server.N lines of zoo.cfg and the membership stored on disk.
 func compareLists(cfg *config.Config, errs io.Writer) {
-	differences, err := replica.DiffStoredMembership(cfg)
+	differences, err := members.DiffStoredMembership(cfg)
 	if err != nil { // only a warning: the server starts without reading the stored copy
 		fmt.Fprintf(errs, "warning: cannot read the stored membership: %v\n", err)
 	}

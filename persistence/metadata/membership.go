@@ -19,6 +19,9 @@ type Membership struct {
 	EnsembleExists bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
 	Leaving        bool   `json:"Leaving,omitempty"` // the server has asked to leave the ensemble
 	HasLeft        bool   `json:"Left,omitempty"`    // the server has left, and rejoins only after a restart
+	// AbsentVoters has the ids, separated by spaces, of the voters that were unreachable when a static ensemble
+	// bootstrapped, and have not connected since.
+	AbsentVoters string `json:"Absent,omitempty"`
 }
 
 // MembershipFile holds a Membership as JSON. Releases up to commit 2588b20 ignore it.

@@ -1,39 +1,29 @@
 package metadata
 
 import (
-	"fmt"
-	"strconv"
+	"path/filepath"
 	"strings"
 
 	"troupe/persistence/durable"
-	"troupe/persistence/internal/diskerr"
-	"troupe/wire"
 )
 
-// unreachableFile lists the ids of the voters that did not answer when the ensemble bootstrapped, one per line.
-// Releases up to commit 2588b20 ignore it.
+// unreachableFile is where release 0.2.0 kept Membership.AbsentVoters, one id per line.
 var unreachableFile = File{Name: "unasked", what: "the voters that were unreachable at bootstrap"}
 
-// UnreachableAtBootstrap returns the ids of the voters that did not answer when the ensemble bootstrapped.
-func UnreachableAtBootstrap(dataDir string, files durable.FileSystem) (ids []wire.ServerID, err error) {
+// MergeLegacyAbsentVoters moves the content of the file unasked, if there is one, into the membership file.
+func MergeLegacyAbsentVoters(dataDir string, files durable.FileSystem) error {
 	h := DirOf(dataDir, files)
 	text, err := unreachableFile.readAdvisory(h)
-	for line := range strings.Lines(text) {
-		id, err := strconv.ParseInt(strings.TrimSuffix(line, "\n"), 10, 64)
-		if err != nil {
-			return nil, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s has %q instead of a server id", unreachableFile.Name, line))
-		}
-		ids = append(ids, wire.ServerID(id))
+	if text == "" || err != nil {
+		return err
 	}
-	return ids, err
-}
-
-// SetUnreachableAtBootstrap durably stores the ids of the voters that did not answer during bootstrap. The data
-// directory must exist.
-func SetUnreachableAtBootstrap(dataDir string, files durable.FileSystem, ids []wire.ServerID) error {
-	var b strings.Builder
-	for _, id := range ids {
-		fmt.Fprintln(&b, int64(id))
+	m, err := MembershipOf(dataDir, files)
+	if err != nil {
+		return err
 	}
-	return unreachableFile.Write(DirOf(dataDir, files), b.String())
+	m.AbsentVoters = strings.Join(strings.Fields(text), " ")
+	if err := SetMembership(dataDir, files, m); err != nil {
+		return err
+	}
+	return h.files.RemoveAll(filepath.Join(h.data, unreachableFile.Name))
 }

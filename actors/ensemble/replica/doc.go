@@ -1,10 +1,12 @@
 // Package replica is the supervisor of the actors that hold the replicated state: the log, the checkpointer, the tree,
-// and the peer, which gives the server its role. One run of these actors, with their open files, is an incarnation.
+// the members actor, and the peer, which gives the server its role. Replica.start has the steps from files to serving.
+// One run of these actors, with their open files, is an incarnation.
 //
 //	replica    all-for-one: a failure of any child ends the incarnation
 //	|- txlog
 //	|- checkpoint
 //	|- tree
+//	|- members
 //	'- peer
 //
 // An incarnation starts with recovery from disk, in a goroutine, and ends when a child fails or a snapshot from the

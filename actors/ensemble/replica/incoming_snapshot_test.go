@@ -74,7 +74,8 @@ func TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites(t *testing.T) {
 	defer log.Close()
 	defer state.Close()
 	if accepted, currentEpoch := log.Epochs(); accepted != 2 || log.IsIntact() || zab.HasEpochButEmptyLog(currentEpoch, recovery.LogEnd(log)) {
-		t.Errorf("epochs = %d, %d, last zxid = %v, intact = %v; want accepted epoch 2 and a log that is neither intact nor lost", accepted, currentEpoch, recovery.LogEnd(log), log.IsIntact())
+		t.Errorf("epochs = %d, %d, last zxid = %v, intact = %v; want accepted epoch 2 and a log that is neither intact nor lost", accepted,
+			currentEpoch, recovery.LogEnd(log), log.IsIntact())
 	}
 }
 

@@ -31,11 +31,12 @@ const (
 	quorumTimeout = time.Second
 )
 
-// peerOptions returns the options of the peer.
-func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
+// newPeerOptions returns the options of the peer.
+func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 	cfg := r.o.Config
 	self, counters := cfg.MyID, &r.o.Metrics.Ensemble
 	var others peer.Ensemble
+	var autopilot *leader.AutopilotOptions
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
 		saved, _ := m.Snapshot().ZxidAndDigest()
@@ -43,8 +44,8 @@ func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 	}
 	servers := quorum.Config{}
 	_, version := m.Tree.Membership()
-	if r.servers != nil {
-		others, servers = r.servers, r.servers.list.Load().QuorumConfig()
+	if r.ensemble != nil {
+		others, servers, autopilot = r.ensemble, r.ensemble.QuorumConfig(), r.ensemble.AutopilotOptions()
 	} else {
 		self = max(self, 1) // the id is part of session ids, and a standalone Apache ZooKeeper uses 1 too
 		servers.Voters = []wire.ServerID{self}
@@ -54,13 +55,14 @@ func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 		percent, full := gauge.Sample()
 		return zab.MemoryUsage{Percent: percent, Full: full}
 	}
-	keep := r.autopilotOptions()
 	return peer.Options{Self: self, Ensemble: others, Log: log,
-		RecoveredLog: zab.RetainedState{UnappliedBatches: m.Uncommitted, AppliedZxid: m.Tree.AppliedZxid(), ClusterVersion: m.Tree.ClusterVersion(), Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
+		RecoveredLog: zab.RetainedState{UnappliedBatches: m.Uncommitted, AppliedZxid: m.Tree.AppliedZxid(), ClusterVersion: m.Tree.ClusterVersion(),
+			Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
 		OnElected: r.o.Metrics.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
-		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
+		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
+			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
-			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: keep,
+			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot,
 			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.Metrics.Disk.Fault,
 			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
@@ -71,12 +73,26 @@ func (r *Replica) peerOptions(m *recovery.Data, log *actor.PID) peer.Options {
 				r.o.Metrics.Disk.SetEnsembleFaults(c.DiskFaults)
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig,
+				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
-		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
+		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log,
+			ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
 			DiskFault: r.o.Metrics.Disk.Fault, OnDiskFaults: r.o.Metrics.Disk.SetEnsembleFaults,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
+}
+
+// nodeOptions returns the settings of the node state machine.
+func (r *Replica) nodeOptions() node.Options {
+	cfg := r.o.Config
+	if r.ensemble == nil {
+		return node.Options{}
+	}
+	return node.Options{
+		ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
+		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower || r.disk.Log().WasEmptied() && !cfg.TrustEmpty,
+	}
 }
 
 // ticks converts a setting that is given in ticks, such as initLimit, to a duration of at least one tick.

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
@@ -29,7 +29,6 @@ import (
 	"troupe/cluster/sessions"
 	"troupe/persistence"
 	"troupe/wire"
-	"troupe/wire/peermsg"
 )
 
 const (
@@ -42,6 +41,9 @@ const (
 	checkpointRecords = 25_000
 	checkpointNodes   = 40_000
 )
+
+// ErrRestartAsMember is the error of a replica whose server has received an id and a membership, and must restart with them.
+var ErrRestartAsMember = members.ErrRestartAsMember
 
 // Messages to the parent, the server's root actor.
 type (
@@ -65,10 +67,7 @@ type (
 	// Fatal says that the replica has given up, and why.
 	Fatal struct{ Err error }
 	// MembershipReply answers MembershipRequest. PendingReason says why the request is still pending, or is "" once it is done.
-	MembershipReply struct {
-		PendingReason string
-		Err           error
-	}
+	MembershipReply = members.Reply
 	// Closed reports that a graceful Close is complete, with any error from closing the files.
 	Closed struct{ Err error }
 )
@@ -79,24 +78,15 @@ type (
 	Close struct{}
 	// MembershipRequest asks the leader's autopilot for a change; answered by MembershipReply. The sender repeats it
 	// until it is done.
-	MembershipRequest struct {
-		Request    peermsg.MembershipRequest
-		DeadMember wire.ServerID // if not 0, RequestLeave removes this member instead; only the leader accepts that
-	}
+	MembershipRequest = members.Request
 )
 
 // Messages that the replica sends to itself.
 type (
-	// checkPendingLeave is a periodic timer for a server that asked to leave the ensemble before it restarted. It
-	// checks whether the server is still a member or must rejoin.
-	checkPendingLeave struct {
-		role  *actor.PID
-		since time.Time // when the leader or follower started serving
-	}
 	// recoveryDone carries the result of recovery from disk.
 	recoveryDone struct {
-		r   *recovery.Data
-		err error
+		spawn func(actor.Context) // starts the child actors
+		err   error
 	}
 	// filesClosed says that the WAL and snapshot files are closed, after all child actors have stopped.
 	filesClosed struct {
@@ -134,8 +124,10 @@ type Replica struct {
 	replace         func() error       // installs a snapshot received from the leader; nil if there is none
 	tree            *actor.PID
 	peer            *actor.PID
-	failure         error       // the error that has stopped the child actors
-	servers         *ensemble   // nil for a standalone server
+	failure         error             // the error that has stopped the child actors
+	members         *actor.PID        // nil unless the peer of an ensemble runs
+	ensemble        *members.Ensemble // nil for a standalone server
+	peerOptions     peer.Options
 	cancelStart     func()      // cancels the recovery
 	hasClientWrites atomic.Bool // a client has changed the tree
 	oldEnsemble
@@ -148,7 +140,7 @@ func New(o Options) *Replica { return &Replica{o: o, children: make(map[string]b
 func (r *Replica) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *actor.Started, *restartIncarnation:
-		r.boot(c)
+		r.start(c)
 	case *recoveryDone:
 		r.onRecoveryDone(c, m)
 	case *apache.TakeoverDone:
@@ -157,8 +149,9 @@ func (r *Replica) Receive(c actor.Context) {
 		r.onTakeoverSplitBrain(c, m)
 	case *peer.Serving:
 		if !r.ending {
-			r.deleteFormerRules()
-			r.updateMemberState(c, m.Role)
+			if r.members != nil {
+				c.Send(r.members, &members.RoleServing{})
+			}
 			r.forwardToRole(c, m.Role)
 			r.notifyParent(c, &Serving{Tree: r.tree, Role: m.Role, Leader: m.Leader})
 		}
@@ -184,10 +177,14 @@ func (r *Replica) Receive(c actor.Context) {
 	case *actor.Terminated:
 		delete(r.children, m.Who.Id)
 		r.closeWhenStopped(c)
-	case *checkPendingLeave:
-		r.onCheckPendingLeave(c, m)
+	case *members.Removed:
+		r.notifyParent(c, &RemovedFromEnsemble{})
 	case *MembershipRequest:
-		r.onMembershipRequest(c, m)
+		if r.members == nil || r.disk == nil || r.ending {
+			c.Respond(&MembershipReply{PendingReason: "this server has not joined an ensemble yet"})
+		} else {
+			c.RequestWithCustomSender(r.members, m, c.Sender())
+		}
 	case *Close:
 		r.onClose(c)
 	case *filesClosed:
@@ -195,102 +192,37 @@ func (r *Replica) Receive(c actor.Context) {
 	}
 }
 
-// boot starts recovery, or the bootstrap of a self-managed server, in a goroutine.
-func (r *Replica) boot(c actor.Context) {
-	if r.closing {
-		return
-	}
-	r.booting = true
-	r.starts = append(r.starts, time.Now())
-	r.o.Metrics.ReplicaStarts.Add(1)
-	self, root := c.Self(), c.ActorSystem().Root
-	ctx, cancel := context.WithCancel(context.Background())
-	r.cancelStart = cancel
-	go func() {
-		var rec *recovery.Data
-		err := r.quarantineUnusedData()
-		switch {
-		case err != nil:
-		case r.o.Config.NeedsBootstrap():
-			err = r.runBootstrap(ctx)
-		default:
-			rec, err = r.begin(ctx)
-		}
-		if err == nil && r.o.Network != nil {
-			if err = errors.Join(r.loadQuorumRules(rec), rec.ComputeFingerprint()); err != nil {
-				r.closeOldLeaderConn()
-				err = errors.Join(err, rec.Close())
-			}
-		}
-		if err == nil {
-			if err = rec.PrepareToServe(r.o.Config.AutoRepair); err != nil {
-				r.closeOldLeaderConn()
-				err = errors.Join(err, rec.Close())
-			}
-		}
-		root.Send(self, &recoveryDone{rec, err})
-	}()
-}
-
-func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
-	r.booting = false
-	if m.err != nil && r.closing { // the shutdown has canceled the recovery
-		r.notifyParent(c, &Closed{})
-		return
-	}
-	if m.err != nil {
-		r.notifyParent(c, &Fatal{m.err})
-		return
-	}
-	err := error(nil)
-	if r.o.Network != nil {
-		r.servers, err = r.newEnsemble(m.r)
-	} else {
-		err = m.r.CheckStandalone(r.o.Config, r.o.Persistence)
-	}
-	if err != nil {
-		r.closeOldLeaderConn()
-		r.notifyParent(c, &Fatal{errors.Join(err, m.r.Close())})
-		return
-	}
-	r.disk, r.busy, r.failure = m.r.Store, new(sync.WaitGroup), nil
-	if e := r.servers; e != nil {
-		r.busy.Go(func() { e.storeMembership(*e.list.Load(), wire.Zxid(e.version.Load())) })
-	}
-	if r.closing {
-		r.closeOldLeaderConn()
-		r.end(c)
-		return
-	}
-	r.observeTree(m.r.Tree)
+// spawnDataActors starts the WAL, checkpoint and tree actors from the recovered state. It returns the options of the peer.
+func (r *Replica) spawnDataActors(c actor.Context, m *recovery.Data) peer.Options {
 	// Read the tree now, because only the tree actor may access it once that is spawned.
-	r.o.Metrics.ObserveApplied(m.r.Tree.AppliedZxid(), 0)
-	r.o.Metrics.Disk.ObserveRecovery(m.r.Took, m.r.ReplayTook, m.r.Replayed)
-	r.spawn(c, m.r)
-	r.notifyParent(c, &Recovered{Store: r.disk, Tree: r.tree})
-}
-
-// spawn starts the WAL, checkpoint, tree and peer actors from the recovered state.
-func (r *Replica) spawn(c actor.Context, m *recovery.Data) {
+	r.observeTree(m.Tree)
+	r.o.Metrics.ObserveApplied(m.Tree.AppliedZxid(), 0)
+	r.o.Metrics.Disk.ObserveRecovery(m.Took, m.ReplayTook, m.Replayed)
 	cfg := r.o.Config
 	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(recovery.NewRetainingLog(m), r.busy) })
 	saver := r.child(c, "checkpoint", func() actor.Actor {
 		return checkpoint.New(checkpoint.CountFailures(m.Store, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
-		return tree.New(tree.Options{Tree: m.Tree, UncheckpointedRecords: m.Replayed, CheckpointWriter: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
-			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, OnApplied: r.onAppliedFunc(m),
+		return tree.New(tree.Options{
+			Tree: m.Tree, UncheckpointedRecords: m.Replayed, CheckpointWriter: saver,
+			CheckpointRecords: min(cfg.SnapCount, checkpointRecords), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes,
+			ApacheDigest: r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, OnApplied: r.onAppliedFunc(m),
 			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
-			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine()}})
+			Keeper: responder.KeeperInfo{
+				Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer,
+				AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine(),
+			},
+		})
 	})
-	options := r.peerOptions(m, log)
+	options := r.newPeerOptions(m, log)
 	if m.StaticQuorum.Voters != nil {
 		options.RecoveredLog.Config = m.StaticQuorum
 	}
 	options.ReadOnlyOptions, options.Node = r.readOnlyOptions(), r.nodeOptions()
 	options.LocalSessions = r.newLocalSessions(options.Self)
 	options.Leader.LocalSessions, options.Follower.LocalSessions = options.LocalSessions != nil, options.LocalSessions != nil
-	r.join(c, options)
+	return options
 }
 
 // onAppliedFunc returns the function that the tree's actor calls after it has applied records.
@@ -312,7 +244,11 @@ func (r *Replica) observeTree(t *znode.Tree) {
 }
 
 func (r *Replica) child(c actor.Context, kind string, producer actor.Producer) *actor.PID {
-	pid := c.SpawnPrefix(supervise.Props(r.o.Log, kind, producer), kind)
+	return r.watchChild(c, c.SpawnPrefix(supervise.Props(r.o.Log, kind, producer), kind))
+}
+
+// watchChild makes the replica wait for a child before it closes the files.
+func (r *Replica) watchChild(c actor.Context, pid *actor.PID) *actor.PID {
 	c.Watch(pid)
 	r.children[pid.Id] = true
 	return pid
@@ -336,7 +272,6 @@ func (r *Replica) end(c actor.Context) {
 	}
 	r.ending = true
 	r.endWatch()
-	r.servers.stopLocating()
 	if r.disk != nil {
 		r.disk.Interrupt()
 	}
@@ -388,16 +323,18 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 		r.notifyParent(c, &Closed{m.err})
 	case m.replaced && m.err == nil:
 		r.o.Log.Info().Str("code", "snapshot_loading").Msg("loading the snapshot that was received from the leader")
-		r.boot(c)
+		r.start(c)
 	case errors.Is(r.failure, persistence.ErrDamaged): // a restart would find the same corruption
 		r.notifyParent(c, &Fatal{r.failure})
 	case r.inCrashLoop():
-		r.notifyParent(c, &Fatal{fmt.Errorf("giving up after the server failed and restarted internally %d times within %v; last error: %w", len(r.starts), incarnationWindow, r.failure)})
+		r.notifyParent(c, &Fatal{fmt.Errorf("giving up after the server failed and restarted internally %d times within %v; last error: %w",
+			len(r.starts), incarnationWindow, r.failure)})
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
 		r.o.Metrics.SetRole("")
 		r.o.Metrics.SetUnavailableReason(reason.Restarting.New(r.failure))
-		r.o.Log.Warn().Str("code", "replica_restarting").AnErr("cause", r.failure).AnErr("closing_files", m.err).Int("incarnation", len(r.starts)+1).Dur("pause_ms", pause).
+		r.o.Log.Warn().Str("code", "replica_restarting").AnErr("cause", r.failure).AnErr("closing_files", m.err).Int("incarnation",
+			len(r.starts)+1).Dur("pause_ms", pause).
 			Msg("the server is reloading its data from disk after an internal failure; clients will reconnect and keep their sessions")
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(pause, func() { root.Send(self, &restartIncarnation{}) })

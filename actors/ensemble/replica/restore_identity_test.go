@@ -4,13 +4,18 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
+	"troupe/actors/supervise"
+	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/handshake"
 	"troupe/persistence"
 	"troupe/persistence/zookeeper"
@@ -49,18 +54,32 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	if err := r.Log().EnterEpoch(7, first); err != nil {
 		t.Fatal(err)
 	}
-	e := &ensemble{m: r}
-	e.origin.Store(uint64(r.ImportedZxid))
-	if got := handshake.CheckClusterID(e.id(), peermsg.Hello{Server: 2, ClusterID: importedID + "-second"}); got != nil {
+	e, err := members.Load(members.Options{Config: &cfg, Metrics: metrics.NewRegistry(), Network: listen(t)}, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := handshake.CheckClusterID(e.ClusterID(), peermsg.Hello{Server: 2, ClusterID: importedID + "-second"}); got != nil {
 		t.Errorf("CheckClusterID = %v, want another imported cluster id to be accepted", got)
 	}
 	record := schema.Record{Zxid: wire.MakeZxid(7, 1), Op: wire.OpCloseSession}
 	if err := r.Log().Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0); err != nil {
 		t.Fatal(err)
 	}
-	if got := e.id(); got != first {
+	if got := e.ClusterID(); got != first {
 		t.Errorf("cluster id after the first new record = %q, want the first leader's id", got)
 	}
+}
+
+// listen returns a network on a free loopback port.
+func listen(t *testing.T) *link.Network {
+	t.Helper()
+	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
+	network, err := link.Listen(link.NetworkOptions{System: system, Self: 1, Bind: "127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(network.Close)
+	return network
 }
 
 // copyState transfers a snapshot from one server to an empty one, as a leader does.

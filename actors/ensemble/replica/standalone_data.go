@@ -26,7 +26,8 @@ func (r *Replica) quarantineUnusedData() error {
 	}
 	stored := node.StoredLog{Imported: held.ImportedZxid != 0, LogIntact: true}
 	// Check the metadata first, to avoid opening the log.
-	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.IsCompleteStandaloneLog() {
+	stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files)
+	if err != nil || !stored.IsCompleteStandaloneLog() {
 		return err
 	}
 	log, err := persistence.OpenActiveLog(cfg.DataDir, cfg.DataLogDir, o)
@@ -39,7 +40,8 @@ func (r *Replica) quarantineUnusedData() error {
 	}
 	dir, err := persistence.MoveDataAside(cfg.DataDir, cfg.DataLogDir, o)
 	if dir != "" {
-		r.o.Log.Info().Str("code", "unused_data_quarantined").Str("directory", dir).Msg("no client wrote to this server while it ran standalone, so its data files are quarantined and it starts empty")
+		r.o.Log.Info().Str("code", "unused_data_quarantined").Str("directory", dir).
+			Msg("no client wrote to this server while it ran standalone, so its data files are quarantined and it starts empty")
 	}
 	return err
 }
@@ -50,7 +52,8 @@ var errWritten = errors.New("the log contains a write by a client")
 // isUnused reports whether a log was written in standalone mode, is complete, and has no client write.
 func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
 	stored.ClusterID, stored.TrimmedZxid, stored.LogIntact = log.ClusterID(), log.TrimmedZxid(), log.IsIntact()
-	if stored.AcceptedEpoch, _ = log.Epochs(); !stored.IsCompleteStandaloneLog() {
+	stored.AcceptedEpoch, _ = log.Epochs()
+	if !stored.IsCompleteStandaloneLog() {
 		return false, nil
 	}
 	err := log.Scan(0, func(entry schema.Entry) error {

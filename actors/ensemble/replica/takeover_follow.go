@@ -11,7 +11,6 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
-	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	protocol "troupe/cluster/apache"
@@ -32,25 +31,18 @@ type oldEnsemble struct {
 	// joined is the connection to the old ensemble's leader, which is opened during startup. It is nil if this server
 	// does not follow the old ensemble.
 	joined    *apache.LeaderHandshake
-	forwarder *actor.PID   // the actor that followed the old ensemble; forwards requests after the cutover
-	options   peer.Options // options of the peer actor, which starts after the cutover
+	forwarder *actor.PID // the actor that followed the old ensemble; forwards requests after the cutover
 	known     metadata.MigrationState
 	unwatch   context.CancelFunc // stops watching for writes at the old ensemble; nil if not watching
 }
 
-// begin recovers the replica, and joins the old ensemble if there is one to follow.
-func (r *Replica) begin(ctx context.Context) (*recovery.Data, error) {
+// recoverAndFollow recovers a replica whose configuration has follow=, and joins the old ensemble unless that has handed over.
+func (r *Replica) recoverAndFollow(ctx context.Context) (*recovery.Data, error) {
 	cfg := r.o.Config
-	r.joined = nil
-	if r.takenOver {
-		return recovery.OpenOrImport(cfg, r.o.Persistence, r.o.Log)
-	}
-	if len(cfg.Follow) == 0 {
-		return r.startStandalone(ctx)
-	}
 	r.former = apache.NewOldEnsemble(cfg.Follow, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
 	f, err := &migrationStart{r}, error(nil)
-	if r.known, err = metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files); err != nil {
+	r.known, err = metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
+	if err != nil {
 		return nil, err
 	}
 	r.former.ElectionAddresses, r.former.PersistElectionAddresses = r.known.OldElectionAddresses, func(polls []string) error {
@@ -81,7 +73,8 @@ type migrationStart struct{ *Replica }
 func (f *migrationStart) recover() (*recovery.Data, error) {
 	cfg := f.o.Config
 	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
-		return nil, errors.Join(err, fmt.Errorf("'follow' is set in zoo.cfg, but %s contains Apache ZooKeeper data: give this server a dataDir of its own", cfg.DataDir))
+		return nil, errors.Join(err, fmt.Errorf("'follow' is set in zoo.cfg, but %s contains Apache ZooKeeper data: give this server a "+
+			"dataDir of its own", cfg.DataDir))
 	}
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	if err != nil || !info.HasData {
@@ -117,7 +110,8 @@ func (f *migrationStart) recover() (*recovery.Data, error) {
 	if f.known.CutoverZxid != 0 {
 		why = "the old ensemble has handed over to this one"
 	}
-	f.o.Log.Warn().Str("code", "takeover_follow_obsolete").Strs("follow", cfg.Follow).Msg(why + "; once the old servers are permanently stopped, remove the 'follow' setting from zoo.cfg")
+	f.o.Log.Warn().Str("code", "takeover_follow_obsolete").Strs("follow", cfg.Follow).
+		Msg(why + "; once the old servers are permanently stopped, remove the 'follow' setting from zoo.cfg")
 	return m, nil
 }
 
@@ -214,7 +208,8 @@ func (f *migrationStart) joinNewEnsemble(m *recovery.Data, o protocol.Options) (
 	if o.EndsWithCutoverMarker() {
 		cut = o.LastZxid
 	}
-	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).Msg("the new ensemble has already taken over from the old ZooKeeper ensemble, so this server joins the new ensemble")
+	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).
+		Msg("the new ensemble has already taken over from the old ZooKeeper ensemble, so this server joins the new ensemble")
 	var err error
 	switch {
 	case m == nil: // a crash may have left a partial copy of the old ensemble's snapshot
@@ -262,26 +257,13 @@ func (r *Replica) oldDigest() *responder.ApacheDigest {
 	return r.former.ApacheDigest()
 }
 
-// join starts the actor that follows the old ensemble during a migration, and otherwise the peer.
-func (r *Replica) join(c actor.Context, o peer.Options) {
-	r.options, r.forwarder = o, nil
-	if r.joined == nil {
-		r.startPeer(c, nil)
-		return
+// spawnApacheFollower starts the actor that follows the old ensemble. It takes the peer's place until the cutover.
+func (r *Replica) spawnApacheFollower(c actor.Context) {
+	f := apache.Options{
+		OldEnsemble: r.former, LeaderHandshake: r.joined, Log: r.peerOptions.Log, Tree: r.tree,
+		SetRole: r.peerOptions.OnRoleChange, WasVoter: r.former.ElectionAddresses != nil,
 	}
-	f := apache.Options{OldEnsemble: r.former, LeaderHandshake: r.joined, Log: o.Log, Tree: r.tree, SetRole: o.OnRoleChange, WasVoter: r.former.ElectionAddresses != nil}
 	r.peer = r.child(c, "apache", func() actor.Actor { return apache.New(f) })
-}
-
-// startPeer starts the peer, which elects a leader with the other servers. old holds the old ensemble's sessions right
-// after a cutover, and is otherwise nil.
-func (r *Replica) startPeer(c actor.Context, old apache.SessionTimeouts) {
-	r.peer = r.child(c, "peer", func() actor.Actor { return peer.New(r.options) })
-	if r.servers != nil {
-		r.o.Network.SetNonMemberHandler(r.servers.nonMemberCheck(c.ActorSystem().Root, r.peer))
-		r.servers.answerDiscovery(c.ActorSystem().Root, r.peer, c.Parent())
-	}
-	r.watch(c, old)
 }
 
 // onCutover starts the peer actor after the cutover from the Apache ZooKeeper ensemble. Client sessions still send
@@ -294,11 +276,9 @@ func (r *Replica) onCutover(c actor.Context, m *apache.TakeoverDone) {
 	// the old servers again.
 	r.forwarder, r.takenOver, r.known = r.peer, true, metadata.MigrationState{OldElectionAddresses: r.former.ElectionAddresses, CutoverZxid: m.Zxid}
 	r.persistMigrationState()
-	r.options.RecoveredLog.UnappliedBatches, r.options.RecoveredLog.AppliedZxid, r.options.RecoveredLog.ClusterVersion = nil, m.Zxid, schema.ClusterVersionOfMigratedTxns
-	if r.servers != nil {
-		r.servers.origin.Store(uint64(m.Zxid))
-	}
-	r.startPeer(c, m.SessionTimeouts)
+	log := &r.peerOptions.RecoveredLog
+	log.UnappliedBatches, log.AppliedZxid, log.ClusterVersion = nil, m.Zxid, schema.ClusterVersionOfMigratedTxns
+	r.spawnPeer(c, m)
 }
 
 // forwardToRole runs when a leader or follower role starts serving. After a migration's cutover, it tells the actor that

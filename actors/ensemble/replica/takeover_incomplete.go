@@ -28,9 +28,9 @@ func isUnfinishedMigration(r *recovery.Data, cfg *config.Config) bool {
 	return files == nil && err == nil
 }
 
-// startStandalone recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
+// recoverWithoutFollow recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
 // until another server has taken over.
-func (r *Replica) startStandalone(ctx context.Context) (*recovery.Data, error) {
+func (r *Replica) recoverWithoutFollow(ctx context.Context) (*recovery.Data, error) {
 	cfg := r.o.Config
 	known, err := metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
 	// By removing follow= after a split brain, the operator has chosen to keep this ensemble.

@@ -19,9 +19,9 @@ import (
 // ensemble has a leader. If a client writes to the old ensemble, this server fences itself until an operator resolves
 // the split brain.
 
-// watch starts watching the old Apache ZooKeeper ensemble for client writes (split brain), if the cutover has happened.
+// watchOldEnsemble starts watching the old Apache ZooKeeper ensemble for client writes (split brain), if the cutover has happened.
 // If a split brain was recorded earlier, it fences this server at once.
-func (r *Replica) watch(c actor.Context, sessions apache.SessionTimeouts) {
+func (r *Replica) watchOldEnsemble(c actor.Context, sessions apache.SessionTimeouts) {
 	cfg := r.o.Config
 	if len(cfg.Follow) == 0 || !r.takenOver {
 		return

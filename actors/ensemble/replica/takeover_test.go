@@ -187,13 +187,14 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		last := schema.Record{Zxid: wire.MakeZxid(1, 1), Session: protocol.MarkerSessionID(1, protocol.MarkerCutover), Op: wire.OpCreateSession,
 			Body: body.Bytes()}
 		err = log.Append([]schema.Entry{{Zxid: last.Zxid, Data: schema.NewPacker().PackRecord(nil, &last)}}, 0)
-		if err := errors.Join(err, log.Close(), state.Close(), metadata.SaveMigrationState(cfg.DataDir, o.Files, metadata.MigrationState{CutoverZxid: last.Zxid})); err != nil {
+		if err := errors.Join(err, log.Close(), state.Close(),
+			metadata.SaveMigrationState(cfg.DataDir, o.Files, metadata.MigrationState{CutoverZxid: last.Zxid})); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		r := &Replica{o: Options{Config: &cfg, Persistence: o, Log: zerolog.Nop(), Metrics: &metrics.Registry{}}}
-		m, err := r.begin(ctx)
+		m, err := r.recoverData(ctx)
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}

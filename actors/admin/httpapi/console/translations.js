@@ -51,6 +51,7 @@ export const words = {
     'why all': 'This is shown to users with every permission on /.', 'why away': 'This server does not serve clients at the moment.',
     'actor tree': 'holds the znodes', 'actor txlog': 'writes the log', 'actor checkpoint': 'saves the tree', 'actor session': 'one for each client',
     'actor gateway': 'accepts clients', 'actor leader': 'orders the writes', 'actor follower': 'follows the leader', 'actor link': 'one for each other server',
+    'actor members': 'tracks the membership',
     'actor elector': 'votes', 'actor peer': 'looks for a leader', 'actor replica': 'supervises the data', 'actor server': 'supervises all',
   },
   ko: {
@@ -104,6 +105,7 @@ export const words = {
     'why all': '/에 대한 모든 권한이 있는 사용자에게만 표시됩니다.', 'why away': '이 서버는 지금 클라이언트 요청을 처리하지 않습니다.',
     'actor tree': 'znode 보관', 'actor txlog': '로그 기록', 'actor checkpoint': '트리 저장', 'actor session': '클라이언트마다 하나',
     'actor gateway': '클라이언트 접속', 'actor leader': '쓰기 순서 결정', 'actor follower': '리더 따르기', 'actor link': '다른 서버마다 하나',
+    'actor members': '멤버십 관리',
     'actor elector': '투표', 'actor peer': '리더 찾기', 'actor replica': '데이터 감독', 'actor server': '전체 감독',
     said: { // what servers say, with {} for what varies
       'ensemble.servers does not resolve: {}; correct the setting or the DNS record': 'ensemble.servers의 이름을 조회할 수 없습니다({0}). ensemble.servers 설정이나 DNS를 바로잡으세요',

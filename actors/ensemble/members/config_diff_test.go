@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"os"
@@ -18,17 +18,20 @@ func TestMembershipDiff_NamesEditedServerLines(t *testing.T) {
 	if d, err := DiffStoredMembership(&cfg); d != nil || err != nil {
 		t.Errorf("without a stored membership: got %v, %v; want no differences", d, err)
 	}
-	for version, list := range map[string]string{"100000002": "server.9=old:1:2", "200000001": "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2", "tmp": "?"} {
+	for version, list := range map[string]string{"100000002": "server.9=old:1:2",
+		"200000001": "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2", "tmp": "?"} {
 		if err := os.WriteFile(cfg.VersionedList+"."+version, []byte(list), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var err error
-	if cfg.Servers, err = serverlist.ParseServers("server.1=a:1:2\nserver.3=c:1:2"); err != nil {
+	cfg.Servers, err = serverlist.ParseServers("server.1=a:1:2\nserver.3=c:1:2")
+	if err != nil {
 		t.Fatal(err)
 	}
 	d, err := DiffStoredMembership(&cfg)
-	if err != nil || len(d) != 2 || !strings.HasPrefix(strings.Join(d[0].Lines, " "), "server.3=c:") || !strings.HasPrefix(strings.Join(d[1].Lines, " "), "server.2=b:") {
+	if err != nil || len(d) != 2 || !strings.HasPrefix(strings.Join(d[0].Lines, " "), "server.3=c:") ||
+		!strings.HasPrefix(strings.Join(d[1].Lines, " "), "server.2=b:") {
 		t.Errorf("differences = %v, %v; want the lines of server.3 and server.2", d, err)
 	}
 	cfg.Gather.Names = []string{"zk:2888"}

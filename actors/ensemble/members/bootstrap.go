@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"cmp"
@@ -26,13 +26,13 @@ import (
 // A self-managed server that is not a member yet discovers the other servers, and either bootstraps an ensemble with
 // them or joins theirs. This file does the I/O; package bootstrap decides.
 
-// ErrRestartAsMember ends the replica once the server has persisted its new id and membership. The server must restart with
+// ErrRestartAsMember ends a Bootstrap once the server has persisted its new id and membership. The server must restart with
 // them.
 var ErrRestartAsMember = errors.New("this server has joined an ensemble")
 
 // bootstrapRun is the state of a server while it bootstraps or joins an ensemble.
 type bootstrapRun struct {
-	*Replica
+	o            Options
 	disk         bootstrap.MemberState
 	bootstrapper *bootstrap.Bootstrapper
 	info         atomic.Pointer[peermsg.NodeInfo] // the current discovery response
@@ -43,19 +43,19 @@ type bootstrapRun struct {
 	began        time.Time
 }
 
-// runBootstrap runs discovery rounds until this server is a member, and then returns ErrRestartAsMember.
-func (r *Replica) runBootstrap(ctx context.Context) error {
-	cfg := r.o.Config
-	stored, err := metadata.MembershipOf(cfg.DataDir, r.o.Persistence.Files)
+// Bootstrap runs discovery rounds until this server is a member, and then returns ErrRestartAsMember.
+func Bootstrap(ctx context.Context, o Options) error {
+	cfg := o.Config
+	stored, err := metadata.MembershipOf(cfg.DataDir, o.Persistence.Files)
 	if err != nil {
 		return err
 	}
-	g := &bootstrapRun{Replica: r, own: cfg.Gather.Own, began: time.Now(), disk: bootstrap.MemberState(stored)}
-	info, err := recovery.DescribeNonMemberData(cfg, r.o.Persistence, g.disk.HasLeft)
+	g := &bootstrapRun{o: o, own: cfg.Gather.Own, began: time.Now(), disk: bootstrap.MemberState(stored)}
+	info, err := recovery.DescribeNonMemberData(cfg, o.Persistence, g.disk.HasLeft)
 	if err != nil {
 		return err
 	}
-	info.ProcessID, info.EnsembleSize = r.o.ProcessID, cfg.Gather.Size
+	info.ProcessID, info.EnsembleSize = o.ProcessID, cfg.Gather.Size
 	if g.disk.DiskID == "" {
 		g.disk.DiskID = rand.Text()
 		if err := g.store(); err != nil {
@@ -64,7 +64,7 @@ func (r *Replica) runBootstrap(ctx context.Context) error {
 	}
 	g.bootstrapper = g.disk.Bootstrapper(info, cfg.TrustEmpty)
 	g.publish()
-	r.o.Network.SetDiscoveryHandler(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
+	o.Network.SetDiscoveryHandler(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
 		g.callers.note(q)
 		return *g.info.Load()
 	})
@@ -95,11 +95,12 @@ func (g *bootstrapRun) publish() {
 // round.
 func (g *bootstrapRun) round(ctx context.Context) (pause time.Duration, err error) {
 	r := bootstrap.DiscoveryRound{InStartupGrace: time.Now().Before(g.listenUntil)}
-	addresses, err := g.seeds(ctx)
+	addresses, err := g.o.seeds(ctx)
 	if err != nil {
 		r.DiscoveryError = err.Error()
 	}
-	if r.Answers, r.ServerLine, err = g.probeSeeds(ctx, addresses, g.callers.addTo(slices.Clone(addresses))); err != nil {
+	r.Answers, r.ServerLine, err = g.probeSeeds(ctx, addresses, g.callers.addTo(slices.Clone(addresses)))
+	if err != nil {
 		return 0, err
 	}
 	h := &roundHost{bootstrapRun: g, ctx: ctx}
@@ -132,7 +133,8 @@ func (h *roundHost) Join(leader string, info peermsg.NodeInfo) {
 
 // Restart implements bootstrap.Host.
 func (h *roundHost) Restart(b bootstrap.BecomeMember) {
-	h.o.Log.Info().Str("code", "member_id_assigned").Int64("number", int64(b.ID)).Strs("servers", strings.Split(strings.TrimSpace(b.Membership), "\n")).Msg("this server has received its id and the membership")
+	h.o.Log.Info().Str("code", "member_id_assigned").Int64("number", int64(b.ID)).Strs("servers", strings.Split(strings.TrimSpace(b.Membership), "\n")).
+		Msg("this server has received its id and the membership")
 	h.err = cmp.Or(h.err, ErrRestartAsMember)
 }
 
@@ -141,7 +143,8 @@ func (h *roundHost) ReportWait(w bootstrap.Wait) { h.report(w) }
 
 // NextRound implements bootstrap.Host.
 func (h *roundHost) NextRound(pause time.Duration) {
-	if h.pause = pause; h.err == nil {
+	h.pause = pause
+	if h.err == nil {
 		h.publish()
 	}
 }

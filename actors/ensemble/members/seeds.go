@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"cmp"
@@ -20,29 +20,30 @@ const (
 )
 
 // seeds resolves ensemble.servers to addresses.
-func (r *Replica) seeds(ctx context.Context) ([]string, error) {
+func (o Options) seeds(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
-	return r.o.Network.Resolver().ResolveSeeds(ctx, r.o.Config.Gather.Names)
+	return o.Network.Resolver().ResolveSeeds(ctx, o.Config.Gather.Names)
 }
 
 // addressSelector returns the inputs from which package discovery determines this server's own address.
-func (r *Replica) addressSelector() discovery.AddressSelector {
-	g := r.o.Config.Gather
-	return discovery.AddressSelector{ProcessID: r.o.ProcessID, ConfiguredAddress: g.Own, SeedsFromSRV: g.UsesSRV(), Port: r.o.Network.Port()}
+func (o Options) addressSelector() discovery.AddressSelector {
+	g := o.Config.Gather
+	return discovery.AddressSelector{ProcessID: o.ProcessID, ConfiguredAddress: g.Own, SeedsFromSRV: g.UsesSRV(), Port: o.Network.Port()}
 }
 
 // probeAll sends a discovery request to all addresses concurrently, and returns the responses or errors in the same
 // order.
-func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.ProbeResult {
+func (o Options) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	probes := make([]discovery.ProbeResult, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {
 		all.Go(func() {
-			answer, err := r.o.Network.ExchangeNodeInfo(ctx, address, info)
-			if probes[i] = (discovery.ProbeResult{Address: address, Info: &answer}); err != nil {
+			answer, err := o.Network.ExchangeNodeInfo(ctx, address, info)
+			probes[i] = discovery.ProbeResult{Address: address, Info: &answer}
+			if err != nil {
 				probes[i] = discovery.ProbeResult{Address: address, Error: err.Error(), Unresolved: errors.As(err, new(*net.DNSError))}
 			}
 		})
@@ -53,19 +54,19 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 
 // bindSeedPort binds the quorum port that the seed addresses give for this machine, in addition to the default port, if
 // the two may differ. It is called while a server has not found its own address among the seeds.
-func (r *Replica) bindSeedPort(ctx context.Context, seeds []string) {
-	if r.o.Config.Gather.IsPortAmbiguous() {
+func (o Options) bindSeedPort(ctx context.Context, seeds []string) {
+	if o.Config.Gather.IsPortAmbiguous() {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		r.o.Network.BindAdvertisedPort(ctx, seeds)
+		o.Network.BindAdvertisedPort(ctx, seeds)
 	}
 }
 
 // probeSeeds probes addresses, which include the seeds, for a server that is not a member yet. It returns the answers and
 // this server's server.N line, which is "" while its own address is unknown.
 func (g *bootstrapRun) probeSeeds(ctx context.Context, seeds, addresses []string) (answers []bootstrap.ProbeResult, line string, err error) {
-	cfg, self := g.o.Config, g.addressSelector()
-	probes := g.probeAll(ctx, addresses, *g.info.Load())
+	cfg, self := g.o.Config, g.o.addressSelector()
+	probes := g.o.probeAll(ctx, addresses, *g.info.Load())
 	if len(cfg.Gather.Names) == 1 && !self.SeedsFromSRV {
 		probes = discovery.DropUnreachableIPFamily(probes)
 	}
@@ -73,8 +74,9 @@ func (g *bootstrapRun) probeSeeds(ctx context.Context, seeds, addresses []string
 		answers = append(answers, bootstrap.ProbeResult{Address: p.Address, NodeInfo: p.Info, Error: p.Error, LearnedFromProbe: !slices.Contains(seeds, p.Address)})
 	}
 	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.ProbeResult) bool { return !slices.Contains(seeds, p.Address) })
-	if g.own = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.own), g.own); g.own == "" {
-		g.bindSeedPort(ctx, seeds)
+	g.own = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.own), g.own)
+	if g.own == "" {
+		g.o.bindSeedPort(ctx, seeds)
 	}
 	own := g.own
 	if own == "" && len(seeds) > 0 {

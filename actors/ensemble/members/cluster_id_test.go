@@ -1,7 +1,9 @@
-package replica
+package members
 
 import (
 	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
@@ -29,25 +31,29 @@ func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	if err := l.Append(all, later); err != nil {
 		t.Fatal(err)
 	}
-	e := &ensemble{m: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
-	if !e.includes(alone) || e.includes(alone+1) {
+	e := &Ensemble{data: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
+	if !e.mayIncludeStandaloneLog(alone) || e.mayIncludeStandaloneLog(alone+1) {
 		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}
 	if err := l.Trim(later); err != nil {
 		t.Fatal(err)
 	}
-	if l.TrimmedZxid() != later-1 || !e.includes(alone) {
+	if l.TrimmedZxid() != later-1 || !e.mayIncludeStandaloneLog(alone) {
 		t.Errorf("after trimming up to %v, the log must still include the standalone data that it began with", l.TrimmedZxid())
 	}
 }
 
 // TestPeerWarning_IsClearedWhenServerIsRemoved: a warning about a server disappears when it leaves the membership.
 func TestPeerWarning_IsClearedWhenServerIsRemoved(t *testing.T) {
-	e := &ensemble{r: New(Options{Network: &link.Network{}, Metrics: new(metrics.Registry)})}
-	if e.SetPeerWarning(3, reason.BootstrappedWithoutVoters.New(3)); e.r.o.Metrics.StatusText() == "" {
+	e := &Ensemble{o: Options{Network: &link.Network{}, Metrics: new(metrics.Registry)}, root: actor.NewActorSystem().Root}
+	e.members = e.root.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
+	defer e.root.ActorSystem().Shutdown()
+	e.SetPeerWarning(3, reason.BootstrappedWithoutVoters.New(3))
+	if e.o.Metrics.StatusText() == "" {
 		t.Error("the status is empty, want a warning about server 3")
 	}
-	if e.ForgetAddress(3); e.r.o.Metrics.StatusText() != "" {
-		t.Errorf("status = %q, want no warning about the removed server", e.r.o.Metrics.StatusText())
+	e.ForgetAddress(3)
+	if status := e.o.Metrics.StatusText(); status != "" {
+		t.Errorf("status = %q, want no warning about the removed server", status)
 	}
 }

@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"fmt"
@@ -15,13 +15,13 @@ import (
 
 // dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
 // handshake. The summary is empty if the log is empty or not intact.
-func (e *ensemble) dataSummary() peermsg.DataSummary {
-	log := e.m.Log()
+func (e *Ensemble) dataSummary() peermsg.DataSummary {
+	log := e.data.Log()
 	last := recovery.LogEnd(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
 	}
-	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.r.o.Metrics.Znodes.Load()))}
+	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.o.Metrics.Znodes.Load()))}
 	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
 		r, err := recovery.DecodeRecord(entry)
 		if err == nil {
@@ -33,16 +33,15 @@ func (e *ensemble) dataSummary() peermsg.DataSummary {
 }
 
 // CheckUnrelatedData implements peer.Ensemble.
-func (e *ensemble) CheckUnrelatedData(h peermsg.Hello) error {
-	if !node.HaveUnrelatedData(e.id(), h, e.includes) {
+func (e *Ensemble) CheckUnrelatedData(h peermsg.Hello) error {
+	if !node.HaveUnrelatedData(e.ClusterID(), h, e.mayIncludeStandaloneLog) {
 		return nil
 	}
 	return clusterIDMismatch(e.identity(), h)
 }
 
-// clusterIDMismatch explains why two servers with unrelated data reject each other. The message's first remedy keeps
-// the data of the server that it names first, so a serving server is named first, or else the one with the lower id.
-// The time of the last write is not used, since it does not show which data the operator wants to keep.
+// clusterIDMismatch explains why two servers with unrelated data reject each other. A serving server is named first, or else
+// the one with the lower id, so that both servers show the same message.
 func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first
@@ -50,9 +49,9 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
 }
 
-func (e *ensemble) includes(last wire.Zxid) bool {
-	ends, err := e.m.Log().LastZxidPerEpoch(0)
-	return err != nil || node.MayIncludeStandaloneLog(e.m.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
+func (e *Ensemble) mayIncludeStandaloneLog(last wire.Zxid) bool {
+	ends, err := e.data.Log().LastZxidPerEpoch(0)
+	return err != nil || node.MayIncludeStandaloneLog(e.data.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }
 
 func describeHello(h peermsg.Hello) string {

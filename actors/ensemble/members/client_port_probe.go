@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"context"
@@ -25,31 +25,30 @@ import (
 const clientProbeStepTimeout = time.Second
 
 // PeerHasData implements peer.Ensemble.
-func (e *ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
+func (e *Ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
 	a, hasData := e.ask(ctx, id)
 	return hasData, hasData && !a.member
 }
 
 // RunsStandalone implements peer.Ensemble.
-func (e *ensemble) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
+func (e *Ensemble) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
 	a, _ := e.ask(ctx, id)
 	return a.standalone
 }
 
 // ask probes a server's client ports, and stops at the first that shows data.
-func (e *ensemble) ask(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
-	servers := e.list.Load().Servers
-	i := slices.IndexFunc(servers, func(s serverlist.Server) bool { return s.ID == id })
-	if i < 0 {
+func (e *Ensemble) ask(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
+	s, listed := e.active.Load().server(id)
+	if !listed {
 		return a, false
 	}
-	cfg, s := e.r.o.Config, servers[i]
+	cfg := e.o.Config
 	plain, secure := s.ClientPort, s.SecurePort
 	if plain == 0 && secure == 0 { // the peer's client ports are unknown, so assume that they equal this server's
 		plain, secure = cfg.ClientPort, cfg.Secure.Port
 	}
 	a.own = []int{cfg.ClientPort, cfg.Secure.Port}
-	a.names = e.r.o.Network.Resolver()
+	a.names = e.o.Network.Resolver()
 	if keys, err := cfg.Secure.KeyStore.Keys(); err == nil { // without keys, servers that require a client certificate cannot be probed
 		a.certificates = keys
 	}
@@ -161,7 +160,8 @@ func srvrShowsData(answer string) bool {
 // acceptsNonzeroZxid reports whether a server has data, by connecting as a client with lastZxidSeen 1. An empty server refuses such
 // a client, so the probe creates no session on it.
 func acceptsNonzeroZxid(ctx context.Context, address string, dial dialer) bool {
-	c, err := client.Dial(ctx, client.Options{Servers: []string{address}, Dial: dial, LastZxidSeen: 1, SessionTimeout: 4 * clientProbeStepTimeout, ConnectTimeout: clientProbeStepTimeout})
+	c, err := client.Dial(ctx, client.Options{Servers: []string{address}, Dial: dial, LastZxidSeen: 1, SessionTimeout: 4 * clientProbeStepTimeout,
+		ConnectTimeout: clientProbeStepTimeout})
 	if err != nil {
 		return false
 	}

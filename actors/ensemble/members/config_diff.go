@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"os"
@@ -23,10 +23,12 @@ func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []Memb
 	}
 	file := cfg.List()
 	if idle := file.ServersNotIn(inForce); len(idle) > 0 {
-		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, because reconfig has changed the membership: use 'troupe ensemble add', remove or replace", serverlist.FormatLines(idle)})
+		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, because reconfig has changed the membership: use 'troupe " +
+			"ensemble add', remove or replace", serverlist.FormatLines(idle)})
 	}
 	if missing := inForce.ServersNotIn(file); len(missing) > 0 {
-		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because this server needs them if it ever starts with an empty disk", serverlist.FormatLines(missing)})
+		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because this server needs them if it " +
+			"ever starts with an empty disk", serverlist.FormatLines(missing)})
 	}
 	return all
 }

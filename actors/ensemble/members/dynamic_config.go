@@ -1,4 +1,4 @@
-package replica
+package members
 
 import (
 	"errors"
@@ -14,30 +14,35 @@ import (
 	"troupe/wire"
 )
 
-// storeMembership writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
+// storeDynamicConfig writes the active membership to the dynamic configuration files.
+func (a *membersActor) storeDynamicConfig() {
+	active := a.active.Load()
+	a.write(func() { a.writeDynamicConfig(active.Membership, active.version) })
+}
+
+// writeDynamicConfig writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
 // dynamicConfigFile. Apache ZooKeeper instead rewrites zoo.cfg to point to the versioned file. Either way, scripts that
 // follow dynamicConfigFile find the current membership, but here zoo.cfg stays untouched. Failures are only logged.
-func (e *ensemble) storeMembership(list serverlist.Membership, version wire.Zxid) {
-	cfg := e.r.o.Config
+func (e *Ensemble) writeDynamicConfig(list serverlist.Membership, version wire.Zxid) {
+	cfg := e.o.Config
 	if cfg.VersionedList == "" || version == 0 {
 		return
 	}
-	e.storing.Lock()
-	defer e.storing.Unlock()
 	lines := strings.Split(strings.TrimSpace(list.String()), "\n")
 	slices.Sort(lines)
 	text := []byte(strings.Join(lines, "\n"))
 	name := fmt.Sprintf("%s.%x", cfg.VersionedList, uint64(version))
 	if _, err := os.Stat(name); err != nil {
 		if err := replaceFile(name, text, 0o644); err != nil {
-			e.r.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Msg("the new membership is active, but its dynamic configuration file could not be written")
+			e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).
+				Msg("the new membership is active, but its dynamic configuration file could not be written")
 		}
 	}
-	if cfg.DynamicFile == "" || e.version.Load() != uint64(version) { // a later membership is about to be written
+	if cfg.DynamicFile == "" || e.active.Load().version != version { // a later membership is about to be written
 		return
 	}
 	if err := updateDynamicFile(cfg, list, text); err != nil {
-		e.r.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Str("file", cfg.DynamicFile).
+		e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Str("file", cfg.DynamicFile).
 			Msg("the new membership is active, but dynamicConfigFile could not be updated; probes that read it see the old membership")
 	}
 }

@@ -1,0 +1,87 @@
+package members
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"troupe/actors/ensemble/reason"
+	"troupe/cluster/bootstrap"
+	"troupe/cluster/health"
+	"troupe/wire"
+)
+
+// An ensemble may have bootstrapped empty while a voter with data was down. The members persist which voters were
+// unreachable, and warn the operator until those have connected.
+
+// RecordAbsentVoters implements peer.Ensemble.
+func (e *Ensemble) RecordAbsentVoters(voters []wire.ServerID) {
+	e.tell(&votersAbsent{e.warnOfAbsentVoters(voters)})
+}
+
+// warnOfAbsentVoters sets a warning about each of the voters, and returns them.
+func (e *Ensemble) warnOfAbsentVoters(voters []wire.ServerID) []wire.ServerID {
+	for _, id := range voters {
+		what := reason.BootstrappedWithoutVoters.New(id)
+		e.o.Metrics.PeerWarnings.Set(id, what)
+		e.o.Log.Warn().Str("code", reason.BootstrappedWithoutVoters.Code()).Int64("peer", int64(id)).Msg(what.Text)
+	}
+	return voters
+}
+
+// SetPeerWarning implements peer.Ensemble.
+func (e *Ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
+	e.o.Metrics.PeerWarnings.Set(about, what)
+	if what.Text == "" {
+		e.tell(&warningCleared{about})
+	}
+}
+
+// DataConflict implements peer.Ensemble.
+func (e *Ensemble) DataConflict(id wire.ServerID) health.Reason {
+	if w := e.o.Metrics.PeerWarnings.Get(id); w.Code == reason.RestoreConflict.Code() || w.Code == reason.ClusterIDMismatch.Code() {
+		return w
+	}
+	return health.Reason{}
+}
+
+func (a *membersActor) onVotersAbsent(m *votersAbsent) {
+	a.absentVoters = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.absentVoters, m.voters))))
+	a.storeAbsentVoters()
+}
+
+func (a *membersActor) onWarningCleared(m *warningCleared) {
+	if i := slices.Index(a.absentVoters, m.peer); i >= 0 {
+		a.absentVoters = slices.Delete(a.absentVoters, i, i+1)
+		a.storeAbsentVoters()
+	}
+}
+
+func (a *membersActor) storeAbsentVoters() {
+	text := formatServerIDs(a.absentVoters)
+	a.write(func() {
+		if err := a.updateMemberState(func(p *bootstrap.MemberState) { p.AbsentVoters = text }); err != nil {
+			a.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot save the list of voters that were unreachable at bootstrap; " +
+				"after a restart, this server will no longer warn that those voters may have other data")
+		}
+	})
+}
+
+// formatServerIDs formats server ids, separated by spaces.
+func formatServerIDs(ids []wire.ServerID) string {
+	var words []string
+	for _, id := range ids {
+		words = append(words, strconv.FormatInt(int64(id), 10))
+	}
+	return strings.Join(words, " ")
+}
+
+// parseServerIDs is the inverse of formatServerIDs. The text comes from a checksummed file, so it is well-formed.
+func parseServerIDs(text string) (ids []wire.ServerID) {
+	for word := range strings.FieldsSeq(text) {
+		if id, err := strconv.ParseInt(word, 10, 64); err == nil {
+			ids = append(ids, wire.ServerID(id))
+		}
+	}
+	return ids
+}

@@ -1,0 +1,179 @@
+package members
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/supervise"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// Messages from the parent, the replica actor.
+type (
+	// RoleServing says that this server's leader or follower has started to serve clients.
+	RoleServing struct{}
+	// Request asks the leader's autopilot for a change; answered by Reply. The sender repeats it until it is done.
+	Request struct {
+		Request    peermsg.MembershipRequest
+		DeadMember wire.ServerID // if not 0, RequestLeave removes this member instead; only the leader accepts that
+	}
+)
+
+// Messages that the actor sends.
+type (
+	// Reply answers Request. PendingReason says why the request is still pending, or is "" once it is done.
+	Reply struct {
+		PendingReason string
+		Err           error
+	}
+	// Removed tells the parent that this server is no longer a member, and must restart to rejoin.
+	Removed struct{}
+)
+
+// Messages from Ensemble's methods, and from the actor's own goroutines and timers.
+type (
+	// connected says that the peer actor runs.
+	connected struct{}
+	// membershipChanged says that another membership is in effect.
+	membershipChanged struct{}
+	// withdraw says that another process has this server's id.
+	withdraw struct{}
+	// settingsCompared lists the shared settings in which a peer differs from this server.
+	settingsCompared struct {
+		peer        wire.ServerID
+		differences []string
+	}
+	// votersAbsent lists the voters that were unreachable when the ensemble bootstrapped empty.
+	votersAbsent struct{ voters []wire.ServerID }
+	// warningCleared says that a peer has connected, or was removed.
+	warningCleared struct{ peer wire.ServerID }
+	// checkRemoval is the timer of a server that may have to rejoin. servingSince identifies the role that has set it.
+	checkRemoval struct{ servingSince time.Time }
+	// leaveConfirmed says that the leader has removed this server at its request.
+	leaveConfirmed struct{ replyTo *actor.PID }
+)
+
+// membersActor owns the state of a member that changes at run time, apart from the active membership.
+type membersActor struct {
+	*Ensemble
+	busy      *sync.WaitGroup // goroutines that must end before the data files close
+	ctx       context.Context // ends when the actor stops
+	cancel    context.CancelFunc
+	lastWrite chan struct{} // closed when the last write to a file has ended; nil before the first
+
+	state             publishedState
+	servingSince      time.Time                // when the current or last role started to serve
+	storedRules       []string                 // the quorum rules in the file voters
+	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
+	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
+	locator
+}
+
+// Spawn starts the members actor as a child of c. It must precede the start of the peer actor. cutoverZxid is the last
+// zxid of an Apache ZooKeeper ensemble that has handed over since the recovery, or 0.
+func (e *Ensemble) Spawn(c actor.Context, busy *sync.WaitGroup, cutoverZxid wire.Zxid) *actor.PID {
+	if cutoverZxid != 0 {
+		e.importedZxid = cutoverZxid
+	}
+	a := &membersActor{Ensemble: e, busy: busy, storedRules: e.data.QuorumRules, loggedDifferences: make(map[wire.ServerID]string)}
+	a.hints = make(map[wire.ServerID]addressHint)
+	a.ctx, a.cancel = context.WithCancel(context.Background())
+	// Set the warnings now, because a link that comes up clears them.
+	a.absentVoters = e.warnOfAbsentVoters(parseServerIDs(e.stored.AbsentVoters))
+	if own := e.o.Config.Gather.Own; own != "" {
+		e.o.Network.SetAdvertisedAddress(own)
+	}
+	e.root = c.ActorSystem().Root
+	e.members = c.SpawnPrefix(supervise.Props(e.o.Log, "members", func() actor.Actor { return a }), "members")
+	return e.members
+}
+
+// Connect makes this server answer non-members and discovery requests, with the help of the peer actor.
+func (e *Ensemble) Connect(peer *actor.PID) {
+	e.peer = peer
+	e.o.Network.SetNonMemberHandler(e.admitNonMember)
+	if e.o.Config.Gather.Enabled() {
+		e.o.Network.SetDiscoveryHandler(e.answerDiscovery)
+	}
+	e.tell(&connected{})
+}
+
+// Receive implements actor.Actor.
+func (a *membersActor) Receive(c actor.Context) {
+	switch m := c.Message().(type) {
+	case *connected:
+		a.storeDynamicConfig()
+		a.startLocating(c)
+	case *membershipChanged:
+		a.storeDynamicConfig()
+		a.storeMemberState(c, false, 0)
+	case *RoleServing:
+		a.onRoleServing(c)
+	case *checkRemoval:
+		a.onCheckRemoval(c, m)
+	case *Request:
+		a.onRequest(c, m)
+	case *leaveConfirmed:
+		a.onLeaveConfirmed(m)
+	case *votersAbsent:
+		a.onVotersAbsent(m)
+	case *warningCleared:
+		a.onWarningCleared(m)
+	case *settingsCompared:
+		a.logDifferences(m)
+	case *withdraw:
+		a.state.withdrawn = true
+		a.publish()
+	case *locateTick:
+		a.onLocateTick(c)
+	case *callerNoted:
+		a.onCallerNoted(m)
+	case *located:
+		a.onLocated(m)
+	case *legacyJoinEnded:
+		a.onLegacyJoinEnded()
+	case *actor.Stopping:
+		a.cancel()
+	}
+}
+
+// publish makes the actor's state visible to other goroutines.
+func (a *membersActor) publish() {
+	state := a.state
+	a.published.Store(&state)
+}
+
+// write runs f, which writes files, in a goroutine after all earlier writes. The channel is closed when f has returned.
+func (a *membersActor) write(f func()) <-chan struct{} {
+	previous, done := a.lastWrite, make(chan struct{})
+	a.lastWrite = done
+	a.busy.Go(func() {
+		defer close(done)
+		if previous != nil {
+			<-previous
+		}
+		f()
+	})
+	return done
+}
+
+// later sends m to the actor after d.
+func later(c actor.Context, d time.Duration, m any) {
+	self, root := c.Self(), c.ActorSystem().Root
+	time.AfterFunc(d, func() { root.Send(self, m) })
+}
+
+// logDifferences logs how a peer's settings differ from this server's, whenever the differences change.
+func (a *membersActor) logDifferences(m *settingsCompared) {
+	text := strings.Join(m.differences, "\n")
+	if text != "" && text != a.loggedDifferences[m.peer] {
+		a.o.Log.Warn().Str("code", "settings_mismatch").Int64("peer", int64(m.peer)).Strs("differences", m.differences).
+			Msg("a peer's zoo.cfg differs from this server's in settings that have to be the same on all servers")
+	}
+	a.loggedDifferences[m.peer] = text
+}

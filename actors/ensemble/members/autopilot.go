@@ -1,0 +1,55 @@
+package members
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"troupe/actors/config/serverlist"
+	"troupe/actors/ensemble/leader"
+	"troupe/cluster/autopilot"
+	"troupe/cluster/membership"
+	"troupe/wire"
+)
+
+const (
+	// stabilizationTicks is how many ticks a new server must stay up to date before it is promoted to voter.
+	stabilizationTicks = 5
+	// requestBatchWindow is how long membership requests are collected into one reconfiguration.
+	requestBatchWindow = time.Second
+)
+
+// AutopilotOptions returns the options of the leader's autopilot, or nil unless the ensemble is self-managed.
+func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
+	cfg, counters := e.o.Config, &e.o.Metrics.Ensemble
+	if !cfg.Gather.Enabled() {
+		return nil
+	}
+	return &leader.AutopilotOptions{
+		Options: autopilot.Options{
+			Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter,
+		},
+		Membership: func() (serverlist.Membership, wire.Zxid) {
+			active := e.active.Load()
+			return active.Membership, active.version
+		},
+		CompleteLeaderView: func(v *autopilot.LeaderView) {
+			v.AddressChanges = e.published.Load().addressChanges
+			v.BlockedReason = cmp.Or(v.BlockedReason, e.conversionBlocker())
+			v.MembershipNotLogged = e.restored.point.ID != "" && e.active.Load().version == 0
+		},
+		OnChange: func() { counters.MembershipChanges.Add(1) },
+		OnHealth: func(s membership.Health) { counters.Autopilot.Store(&s) },
+	}
+}
+
+// conversionBlocker returns a reason to block the autopilot while some members still use server.N lines instead of
+// ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
+func (e *Ensemble) conversionBlocker() string {
+	for _, s := range e.active.Load().Servers {
+		if h := e.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
+			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,127 @@
+package members
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"troupe/actors/config/serverlist"
+	"troupe/actors/ensemble/leader"
+	"troupe/actors/ensemble/link"
+	"troupe/cluster/membership"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A member of a self-managed ensemble, whose configuration has no server.N lines, answers discovery requests, and passes
+// other servers' requests to join or leave on to the leader role.
+
+// requestTimeout is the timeout of a membership request to the leader.
+const requestTimeout = 2 * time.Second
+
+// answerDiscovery answers a discovery request, which may carry a membership request.
+func (e *Ensemble) answerDiscovery(ctx context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
+	c := e.nodeInfo()
+	e.noteCaller(c, q)
+	if q.Info.Request != "" && q.Info.ProcessID != c.ProcessID {
+		c.AssignedID, c.PendingReason = e.handleRequest(ctx, q)
+		c.Membership = e.active.Load().String()
+	}
+	return c
+}
+
+// nodeInfo returns this server's discovery response.
+func (e *Ensemble) nodeInfo() peermsg.NodeInfo {
+	state := e.published.Load()
+	c := peermsg.NodeInfo{
+		ProcessID: e.o.ProcessID, IsMember: !state.withdrawn, ID: e.o.Config.MyID, ClusterID: e.data.Log().ClusterID(),
+		Membership: e.active.Load().String(), InitialCluster: e.stored.InitialCluster, Leader: e.leaderAddress(),
+		DataImported: e.hasOnlyImportedData(), Restore: e.restored.point, Request: state.request,
+	}
+	e.addAddresses(&c)
+	return c
+}
+
+// leaderAddress returns the leader's address, "" if there is none.
+func (e *Ensemble) leaderAddress() string {
+	if s, listed := e.active.Load().server(wire.ServerID(e.o.Metrics.Ensemble.Leader.Load())); listed && e.o.Metrics.Role() != "" {
+		return e.addressOf(s)
+	}
+	return ""
+}
+
+// handleRequest verifies another server's membership request and submits it.
+func (e *Ensemble) handleRequest(ctx context.Context, q link.DiscoveryCaller) (wire.ServerID, string) {
+	if err := e.verifyRequest(ctx, q); err != nil {
+		return 0, err.Error()
+	}
+	return e.submitRequest(membership.Request{Kind: q.Info.Request, DiskID: q.Info.DiskID, ServerLine: q.Info.ServerLine, ID: q.Info.ID})
+}
+
+// submitRequest submits a membership request to this server's leader role. It returns the server's id once the request is done,
+// and otherwise why it is not.
+func (e *Ensemble) submitRequest(q membership.Request) (wire.ServerID, string) {
+	answer, err := e.root.RequestFuture(e.peer, &leader.MembershipRequest{Request: q}, requestTimeout).Result()
+	if err != nil {
+		return 0, "the leader does not answer"
+	}
+	a, ok := answer.(*leader.MembershipReply)
+	if !ok {
+		return 0, "this server is not the leader"
+	}
+	return a.ServerID, a.PendingReason
+}
+
+// verifyRequest verifies a membership request by calling back: the same process must answer at the requester's address, with
+// the same request. An unauthenticated server may join only from an address in ensemble.servers.
+func (e *Ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) error {
+	address := membership.QuorumAddress(q.Info.ServerLine)
+	if q.Info.Request != peermsg.RequestJoin {
+		requester, listed := e.active.Load().server(q.Info.ID)
+		if !listed {
+			return nil // the requester is no longer a member, so its request changes nothing
+		}
+		address = e.addressOf(requester)
+	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
+		return fmt.Errorf("the server's address cannot be parsed: %w", err)
+	} else if len(l) != 1 {
+		return fmt.Errorf("the server's address has %d server lines; want 1", len(l))
+	}
+	question := e.nodeInfo()
+	question.Request = "" // clear the request, or the two servers would call each other back forever
+	back, err := e.o.Network.ExchangeNodeInfo(ctx, address, question)
+	switch {
+	case err != nil:
+		return fmt.Errorf("the leader cannot reach this server at %s: %w", address, err)
+	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:
+		return fmt.Errorf("the leader connected to this server's advertised address %s, but another server answered: "+
+			"set ensemble.address to an address that reaches this server", address)
+	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.isSeed(ctx, address):
+		return fmt.Errorf("%s is not among the addresses of ensemble.servers: add it, or set a quorumSecret; "+
+			"without a secret, only listed addresses may join", address)
+	}
+	return nil
+}
+
+// isSeed reports whether all IP addresses of an address's host are among those of ensemble.servers.
+func (e *Ensemble) isSeed(ctx context.Context, address string) bool {
+	known, err := e.o.seeds(ctx)
+	if err != nil {
+		return false
+	}
+	its, all := e.ips(ctx, address), e.ips(ctx, known...)
+	return len(its) > 0 && !slices.ContainsFunc(its, func(ip netip.Addr) bool { return !slices.Contains(all, ip) })
+}
+
+func (e *Ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Addr) {
+	for _, address := range addresses {
+		if host, _, err := net.SplitHostPort(address); err == nil {
+			found, _ := e.o.Network.Resolver().LookupHost(ctx, host) // a failed lookup yields no addresses, and so authorizes nothing
+			all = append(all, found...)
+		}
+	}
+	return all
+}

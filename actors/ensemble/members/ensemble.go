@@ -1,0 +1,194 @@
+package members
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/recovery"
+	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
+	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
+	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// Options configure an Ensemble, or a Bootstrap.
+type Options struct {
+	Config      *config.Config
+	Persistence persistence.Options
+	Metrics     *metrics.Registry
+	Log         zerolog.Logger
+	Network     *link.Network
+	ProcessID   uint64 // identifies this OS process
+	// HasClientWrites reports whether a client has ever changed the tree. Any goroutine may call it.
+	HasClientWrites func() bool
+}
+
+// Ensemble implements peer.Ensemble. The membership comes from the configuration file until the first dynamic
+// reconfiguration, and from the tree after that. Once Connect has returned, any goroutine may call its methods.
+type Ensemble struct {
+	o        Options
+	data     *recovery.Data
+	stored   metadata.Membership // the membership file, as of startup
+	restored restored
+
+	// These fields are set by Spawn and Connect.
+	root          *actor.RootContext
+	members, peer *actor.PID
+	importedZxid  wire.Zxid // last zxid of the imported data; 0 if nothing was imported
+
+	active    atomic.Pointer[activeMembership] // written by the peer actor
+	published atomic.Pointer[publishedState]   // written by the members actor
+}
+
+// activeMembership is the membership that is in effect.
+type activeMembership struct {
+	serverlist.Membership
+	version wire.Zxid // 0 if the membership comes from zoo.cfg or from a bootstrap
+}
+
+// server returns the member with an id.
+func (a *activeMembership) server(id wire.ServerID) (s serverlist.Server, listed bool) {
+	i := slices.IndexFunc(a.Servers, func(s serverlist.Server) bool { return s.ID == id })
+	if i < 0 {
+		return s, false
+	}
+	return a.Servers[i], true
+}
+
+// lists reports whether a server is a member.
+func (a *activeMembership) lists(id wire.ServerID) bool {
+	_, listed := a.server(id)
+	return listed
+}
+
+// publishedState is the part of the members actor's state that other goroutines read.
+type publishedState struct {
+	request        peermsg.MembershipRequest  // this server's request to the leader; "" if there is none
+	addressChanges []membership.AddressChange // what the last round of address discovery has found
+	withdrawn      bool                       // another process has this server's id
+}
+
+// Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
+func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
+	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid}
+	e.published.Store(new(publishedState))
+	o.Config.CurrentSharedSettings() // warm the cache, so that no handshake waits for the slow first call
+	steps := []func() error{e.discardDamagedFiles, e.loadQuorumRules, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, e.loadMembership}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return e, nil
+}
+
+// discardDamagedFiles removes the damaged metadata files that a server can do without.
+func (e *Ensemble) discardDamagedFiles() error {
+	removed, err := metadata.RemoveDamagedAdvisoryFiles(e.o.Config.DataDir, e.o.Persistence.Files)
+	if len(removed) > 0 {
+		e.logDiscarded(removed...)
+	}
+	return err
+}
+
+func (e *Ensemble) logDiscarded(files ...string) {
+	e.o.Log.Warn().Str("code", "metadata_file_discarded").Strs("files", files).
+		Msg("these files in dataDir were damaged, and are discarded; they hold no data, and the server starts without them")
+}
+
+// loadMembership puts the recovered membership in effect.
+func (e *Ensemble) loadMembership() error {
+	list, version := e.data.Tree.Membership()
+	servers := e.o.Config.List()
+	if list != "" {
+		var err error
+		if servers, err = serverlist.Parse(list); err != nil {
+			return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
+		}
+	}
+	for _, d := range compareLists(e.o.Config, servers) {
+		e.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
+	}
+	logged, err := e.data.LoggedMemberships()
+	if err != nil {
+		return err
+	}
+	// The configuration files may already list a new membership whose commit the log has not recorded yet. In that case
+	// use the previous membership, like the servers that have not seen the change.
+	isFile := func(l serverlist.Membership) bool {
+		return l.QuorumConfig().QuorumRuleText() == servers.QuorumConfig().QuorumRuleText()
+	}
+	if list == "" && slices.IndexFunc(logged, isFile) > 0 {
+		servers = logged[0]
+	}
+	active := e.activate(servers, version)
+	// A server that the configuration file lists, but the active membership does not, must connect as a non-member.
+	e.o.Network.RetainServers(active.lists)
+	// An election needs a quorum of both the old and the new membership of an uncommitted reconfiguration.
+	for _, l := range logged {
+		for _, s := range l.Servers {
+			if !active.lists(s.ID) {
+				e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
+			}
+		}
+	}
+	return nil
+}
+
+// activate puts a membership in effect.
+func (e *Ensemble) activate(list serverlist.Membership, version wire.Zxid) *activeMembership {
+	active := &activeMembership{list, version}
+	e.active.Store(active)
+	for _, s := range list.Servers {
+		e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
+	}
+	if version != 0 {
+		e.o.Metrics.Ensemble.Membership.Store(&metrics.Membership{Servers: list.String(), Version: version})
+	}
+	return active
+}
+
+// QuorumConfig returns the voters and observers of the active membership.
+func (e *Ensemble) QuorumConfig() quorum.Config { return e.active.Load().QuorumConfig() }
+
+// ApplyMembership implements peer.Ensemble.
+func (e *Ensemble) ApplyMembership(list string, version wire.Zxid) {
+	servers, err := serverlist.Parse(list)
+	if err != nil {
+		e.o.Log.Error().Str("code", "membership_undecodable").Err(err).Str("list", list).Msg("bug: the ensemble's new membership cannot be decoded")
+		return
+	}
+	e.activate(servers, version)
+	e.tell(&membershipChanged{})
+}
+
+// SetNonMemberAddress implements peer.Ensemble.
+func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
+	e.o.Network.SetPeerAddress(id, address)
+}
+
+// UnreachableReason implements peer.Ensemble.
+func (e *Ensemble) UnreachableReason(id wire.ServerID) string { return e.o.Network.LastError(id) }
+
+// ForgetAddress implements peer.Ensemble.
+func (e *Ensemble) ForgetAddress(id wire.ServerID) {
+	e.o.Network.RemoveServer(id)
+	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
+}
+
+// WithdrawFromDiscovery implements peer.Ensemble.
+func (e *Ensemble) WithdrawFromDiscovery() { e.tell(&withdraw{}) }
+
+// tell sends a message to the members actor.
+func (e *Ensemble) tell(m any) { e.root.Send(e.members, m) }

@@ -1,0 +1,117 @@
+package members
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/handshake"
+	"troupe/cluster/health"
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// hasOnlyImportedData reports whether this server holds only restored or imported data.
+func (e *Ensemble) hasOnlyImportedData() bool {
+	last := recovery.LogEnd(e.data.Log())
+	return last != 0 && last == e.importedZxid
+}
+
+// LinkOptions implements peer.Ensemble.
+func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
+	cfg := e.o.Config
+	self := cfg.Self()
+	return link.Options{Network: e.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.o.Log,
+		Hello: func() peermsg.Hello {
+			h := e.identity()
+			h.ProcessID, h.Address = e.o.ProcessID, self.FirstQuorumAddress()
+			h.DataImported, h.StaticMembership = e.hasOnlyImportedData(), !cfg.Gather.Enabled()
+			h.SharedSettings = append(slices.Clip(cfg.CurrentSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
+			h.RecordVersions, h.ClusterVersions = peermsg.VersionRange{Low: 1, High: 1}, peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
+			// Room for a full batch of records plus the largest client request.
+			h.MaxMessageBytes = link.DefaultMaxMessageBytes + uint64(cfg.JuteMaxBuffer)
+			return h
+		},
+		CheckHello: e.checkHello}
+}
+
+// identity returns the part of this server's Hello that describes its data and its membership.
+func (e *Ensemble) identity() peermsg.Hello {
+	active := e.active.Load()
+	rule := active.QuorumConfig()
+	return peermsg.Hello{
+		Server: e.o.Config.MyID, ClusterID: e.ClusterID(), StoredData: e.dataSummary(), Restore: e.restored.point,
+		Members: config.Config{Servers: active.Servers}.Members(), ConfigVersion: uint64(active.version), QuorumGroups: rule.Groups.String(rule.Voters),
+		Leaderless: e.o.Metrics.Role() == "",
+	}
+}
+
+// checkHello validates a peer's handshake. It refuses a peer whose data, cluster id or quorum configuration is incompatible
+// with this server's.
+func (e *Ensemble) checkHello(h peermsg.Hello) error {
+	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.mayIncludeStandaloneLog}
+	own.Hello.StoredData.ClusterID = e.data.Log().ClusterID()
+	verdict, err := handshake.CheckData(own, h)
+	// While the member with that id is linked, the Hello is from another process, and says nothing about the member.
+	if e.o.Network.PeerHello(h.Server) != nil {
+		return err
+	}
+	switch verdict {
+	case handshake.Accepted:
+		e.compareSettings(h)
+		return handshake.CheckQuorumRule(own.Hello, h)
+	case handshake.RestoreConflict:
+		e.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
+	case handshake.UnrelatedData:
+		mismatch := clusterIDMismatch(own.Hello, h)
+		e.SetPeerWarning(h.Server, mismatch)
+		return mismatch
+	}
+	return err
+}
+
+// compareSettings records another server's admin URL and release, and logs how its settings differ from this server's
+// whenever the differences change.
+func (e *Ensemble) compareSettings(h peermsg.Hello) {
+	e.o.Metrics.Ensemble.AdminURLs.Store(h.Server, config.PeerAdminURL(h.SharedSettings))
+	e.o.Metrics.Ensemble.PeerReleases.Store(h.Server, health.Release{
+		Version: config.PeerRelease(h.SharedSettings), MaxClusterVersion: h.ClusterVersions.High,
+		PinsClusterVersion: config.PeerHoldsClusterVersion(h.SharedSettings),
+	})
+	e.tell(&settingsCompared{h.Server, config.DiffSharedSettings(e.o.Config.CurrentSharedSettings(), h.SharedSettings)})
+}
+
+// ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see
+// node.LocalState.ClusterID.
+func (e *Ensemble) ClusterID() string {
+	log := e.data.Log()
+	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
+	_, f.CurrentEpoch = log.Epochs()
+	// Imported data may also have arrived in a snapshot from another server.
+	f.Imported, _ = log.ImportStatus()
+	if !f.Imported {
+		f.Imported = strings.HasPrefix(f.ClusterID(), node.ImportedClusterID+"-") && f.LastZxid == e.importedZxid
+	}
+	return f.ClusterID()
+}
+
+// admitNonMember checks the handshake of a non-member that asks for a link. An accepted non-member can catch up before it
+// is added, or learn of a reconfiguration that it has missed.
+func (e *Ensemble) admitNonMember(h peermsg.Hello) error {
+	if !e.o.Config.Reconfig {
+		return errors.New("servers cannot be added while the ensemble runs: set reconfigEnabled=true, or add the new server to zoo.cfg on all servers")
+	}
+	if err := handshake.CheckClusterID(e.ClusterID(), h); err != nil {
+		return err
+	}
+	e.SetNonMemberAddress(h.Server, h.Address)
+	e.root.Send(e.peer, &peer.UnknownPeer{ID: h.Server, Address: h.Address})
+	return nil
+}

@@ -1,0 +1,85 @@
+package members
+
+import (
+	"context"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/membership"
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// systemZnodes is the number of znodes in a tree that no client has written to.
+var systemZnodes = int64(znode.New().Counts().Nodes)
+
+// LocalState implements peer.Ensemble.
+func (e *Ensemble) LocalState() node.LocalState {
+	cfg, log, list := e.o.Config, e.data.Log(), e.active.Load()
+	f := node.LocalState{AppliedZxid: wire.Zxid(e.o.Metrics.AppliedZxid.Load()), Znodes: max(0, e.o.Metrics.Znodes.Load()-systemZnodes),
+		StandaloneLog: e.data.Fingerprint, Config: list.QuorumConfig(), ConfigVersion: list.version,
+		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}
+	_, f.CurrentEpoch = log.Epochs()
+	f.LastZxid, f.History, f.LogIntact = recovery.LogEnd(log), log.EpochHistory(), log.IsIntact()
+	f.StoredClusterID, f.Imported = log.ClusterID(), e.ClusterID() == node.ImportedClusterID
+	// With a static membership, an edit of zoo.cfg may also require a quorum of the former voters.
+	if f.ConfigVersion == 0 {
+		f.Config.Former = e.data.StaticQuorum.Former
+	}
+	f.HasClientWrites, f.Restored = e.o.HasClientWrites(), e.restored.point.ID != ""
+	if cfg.Gather.Enabled() {
+		f.CommittedAddresses = make(map[wire.ServerID]string)
+		for _, s := range list.Servers {
+			f.CommittedAddresses[s.ID] = membership.QuorumAddress(s.FirstQuorumAddress())
+		}
+	}
+	for _, s := range list.Servers {
+		f.Addresses[s.ID] = e.addressOf(s)
+	}
+	return f
+}
+
+// Probe implements peer.Ensemble.
+func (e *Ensemble) Probe(ctx context.Context, address string, own peermsg.SplitBrainInfo) *peermsg.SplitBrainInfo {
+	info := peermsg.NodeInfo{ProcessID: e.o.ProcessID}
+	// Send the full NodeInfo, so that an empty server at the address learns of this ensemble.
+	if e.o.Config.Gather.Enabled() {
+		info = e.nodeInfo()
+	}
+	info.SplitBrainInfo, info.Request = &own, ""
+	answer, err := e.o.Network.ExchangeNodeInfo(ctx, address, info)
+	if err != nil { // not logged here, because the link to that server reports why it is unreachable
+		return nil
+	}
+	if answer.SplitBrainInfo != nil {
+		answer.SplitBrainInfo.ProcessID = answer.ProcessID // release 0.2.0 sends it only here
+	}
+	return answer.SplitBrainInfo
+}
+
+// OnProbe implements peer.Ensemble.
+func (e *Ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.SplitBrainInfo) {
+	if f == nil {
+		e.o.Network.SetSplitBrainProbeHandler(nil)
+		return
+	}
+	e.o.Network.SetSplitBrainProbeHandler(func(q link.DiscoveryCaller) peermsg.NodeInfo {
+		answer := peermsg.NodeInfo{ProcessID: e.o.ProcessID}
+		if q.Info.ProcessID != answer.ProcessID { // ignore a probe that this server has sent to itself
+			own := f(q)
+			answer.SplitBrainInfo = &own
+		}
+		return answer
+	})
+}
+
+// Discover implements peer.Ensemble.
+func (e *Ensemble) Discover(ctx context.Context) []string {
+	addresses, err := e.o.seeds(ctx)
+	if err != nil {
+		e.o.Log.Debug().Err(err).Msg("peer discovery failed; the split brain check probes the last known addresses instead")
+	}
+	return addresses
+}

@@ -1,0 +1,243 @@
+package members
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/config/serverlist"
+	"troupe/actors/ensemble/link"
+	"troupe/cluster/discovery"
+	"troupe/cluster/membership"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// Members of a self-managed ensemble may change their addresses. While a link is down or an address in the membership
+// is out of date, each member probes for the current addresses of the others and for its own. This file does the
+// probing; package discovery interprets the results.
+
+const (
+	minLocatePause = 250 * time.Millisecond
+	maxLocatePause = 4 * time.Second
+	// maxLocateInterval is the maximum interval between address discovery rounds. Rounds run even while all links are up,
+	// because this server's DNS name may change.
+	maxLocateInterval = time.Minute
+	maxProbes         = 256 // maximum number of addresses probed per round, besides the seeds
+)
+
+// locator is the members actor's state of the search for addresses.
+type locator struct {
+	hints     map[wire.ServerID]addressHint // addresses that members have announced in their discovery requests
+	hinted    bool                          // a hint has changed since the last round began
+	locating  bool                          // a round is in progress
+	lastRound time.Time                     // when the last round ended
+	pause     time.Duration                 // the current pause between rounds while a member is missing
+}
+
+type addressHint struct {
+	address       string
+	process       uint64
+	authenticated bool // the member that announced the address had authenticated
+}
+
+type (
+	// locateTick is the timer that starts a round when one is due.
+	locateTick struct{}
+	// callerNoted carries the address that a member has announced.
+	callerNoted struct {
+		id   wire.ServerID
+		hint addressHint
+	}
+	// located is the result of a round.
+	located struct {
+		changes      []membership.AddressChange
+		legacyLeader *discovery.ProbeResult // a leader of an old release that has not found this server; nil if there is none
+	}
+)
+
+// startLocating starts the rounds of address discovery, if the ensemble is self-managed.
+func (a *membersActor) startLocating(c actor.Context) {
+	if a.o.Config.Gather.Enabled() {
+		a.pause = minLocatePause
+		a.onLocateTick(c)
+	}
+}
+
+func (a *membersActor) onLocateTick(c actor.Context) {
+	later(c, minLocatePause, &locateTick{})
+	if a.locating {
+		return
+	}
+	needed := a.needsAddressDiscovery()
+	if a.hinted || !needed {
+		a.pause = minLocatePause
+	}
+	if since := time.Since(a.lastRound); !a.hinted && since < maxLocateInterval && (!needed || since < a.pause) {
+		return
+	}
+	a.locating, a.hinted = true, false
+	hints := a.hintedAddresses()
+	a.busy.Go(func() { a.tell(a.locate(a.ctx, hints)) })
+}
+
+func (a *membersActor) onLocated(m *located) {
+	a.locating, a.lastRound, a.pause = false, time.Now(), min(2*a.pause, maxLocatePause)
+	a.state.addressChanges = m.changes
+	a.publish()
+	if m.legacyLeader != nil {
+		a.rejoinLegacyLeader(*m.legacyLeader)
+	}
+}
+
+func (a *membersActor) onCallerNoted(m *callerNoted) {
+	if a.hints[m.id] != m.hint {
+		a.hints[m.id], a.hinted = m.hint, true
+	}
+}
+
+// hintedAddresses returns the addresses that authenticated members have announced. It forgets those of former members.
+func (a *membersActor) hintedAddresses() (all []string) {
+	for id, h := range a.hints {
+		if !a.active.Load().lists(id) {
+			delete(a.hints, id)
+		} else if h.authenticated {
+			all = append(all, h.address)
+		}
+	}
+	return all
+}
+
+// needsAddressDiscovery reports whether a member is disconnected, or is not at its address in the membership.
+func (e *Ensemble) needsAddressDiscovery() bool {
+	peers, listed := e.peers()
+	own := e.ownAddress(listed)
+	g := e.o.Config.Gather
+	awaitsName := g.UsesSRV() && g.Own == "" && !discovery.HasHostName(own)
+	return own != listed || awaitsName || slices.ContainsFunc(peers, func(p discovery.Peer) bool {
+		return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress
+	})
+}
+
+// peers returns the other members, and this server's listed address.
+func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
+	cfg, network := e.o.Config, e.o.Network
+	listed = cfg.Self().FirstQuorumAddress()
+	for _, s := range e.active.Load().Servers {
+		if s.ID == cfg.MyID {
+			listed = s.FirstQuorumAddress()
+		}
+		// Keep a member's multiple addresses: discovery would replace them with a single one.
+		if s.ID == cfg.MyID || len(s.More) > 0 {
+			continue
+		}
+		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: e.addressOf(s)}
+		if h := network.PeerHello(s.ID); h != nil {
+			p.ProcessID = h.ProcessID
+		}
+		peers = append(peers, p)
+	}
+	return peers, membership.QuorumAddress(listed)
+}
+
+func (e *Ensemble) ownAddress(listed string) string {
+	return membership.QuorumAddress(cmp.Or(e.o.Network.AdvertisedAddress(), listed))
+}
+
+// addressOf returns the address at which a member is now, as far as this server knows.
+func (e *Ensemble) addressOf(s serverlist.Server) string {
+	if s.ID == e.o.Config.MyID {
+		return e.ownAddress(s.FirstQuorumAddress())
+	}
+	if dialed := e.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
+		return membership.QuorumAddress(dialed)
+	}
+	return membership.QuorumAddress(s.FirstQuorumAddress())
+}
+
+// addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.
+func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
+	peers, listed := e.peers()
+	// Cannot fail, because the address has been parsed before.
+	c.ServerLine, _ = e.o.Config.ServerLine(e.ownAddress(listed))
+	for _, p := range peers {
+		if p.DialedAddress != p.ConfiguredAddress {
+			c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, p.DialedAddress)
+		}
+	}
+}
+
+// noteCaller triggers an address discovery round if a member's discovery request shows a new address or process id. The
+// announced address is probed only if the caller has authenticated.
+func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q link.DiscoveryCaller) {
+	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
+	if h.address != "" && e.active.Load().lists(q.Info.ID) {
+		e.tell(&callerNoted{q.Info.ID, h})
+	}
+}
+
+// locate probes the seeds and the known addresses, then the addresses that the answers lead to, and dials the members
+// where it has found them.
+func (e *Ensemble) locate(ctx context.Context, hints []string) *located {
+	info, result := e.nodeInfo(), new(located)
+	info.Request = ""
+	seeds, err := e.o.seeds(ctx)
+	if err != nil {
+		e.o.Log.Debug().Err(err).Msg("ensemble.servers does not resolve; only the known addresses are probed")
+	}
+	peers, listed := e.peers()
+	addresses := withAddresses(slices.Clone(seeds), len(seeds), slices.Concat(peerAddresses(peers), hints, []string{listed, e.ownAddress(listed)}))
+	probes, self := e.o.probeAll(ctx, addresses, info), e.o.addressSelector()
+	addresses = withAddresses(addresses, len(seeds), append(discovery.AddressesToProbe(info, probes), self.ObservedAddress(probes)))
+	probes = append(probes, e.o.probeAll(ctx, addresses[len(probes):], info)...)
+	if ctx.Err() != nil {
+		return result
+	}
+	peers, listed = e.peers() // links may have gone up or down during the probes
+	for _, l := range discovery.Locate(info, peers, probes) {
+		if l.AddressChange != nil {
+			result.changes = append(result.changes, *l.AddressChange)
+		}
+		if slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID && p.DialedAddress != l.Address }) {
+			e.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).
+				Msg("a member's address has changed; this server now connects to the new address")
+			e.o.Network.OverrideAddress(l.ID, l.Address)
+		}
+	}
+	own := membership.QuorumAddress(self.MemberAddress(listed, probes[:len(seeds)], probes[len(seeds):]))
+	if own != e.ownAddress(listed) {
+		e.o.Log.Info().Str("code", "own_address_changed").Str("address", own).Str("listed", listed).Msg("this server's address has changed")
+	}
+	e.o.Network.SetAdvertisedAddress(own)
+	if !self.IsOwnAddress(own, probes) {
+		e.o.bindSeedPort(ctx, seeds)
+	} else if line, err := e.o.Config.ServerLine(own); err == nil && own != listed && len(e.o.Config.Self().More) == 0 {
+		result.changes = append(result.changes, membership.AddressChange{ID: info.ID, OldAddress: listed, ServerLine: line})
+		if leader, found := discovery.FindOldReleaseLeader(info, probes); found && e.o.Network.PeerHello(leader.Info.ID) == nil {
+			result.legacyLeader = &leader
+		}
+	}
+	return result
+}
+
+// peerAddresses returns the peers' dialed and configured addresses.
+func peerAddresses(peers []discovery.Peer) (all []string) {
+	for _, p := range peers {
+		all = append(all, p.DialedAddress, p.ConfiguredAddress)
+	}
+	return all
+}
+
+// withAddresses appends further addresses to the list of those to probe, skipping duplicates. The list is capped at
+// maxProbes entries besides the seeds.
+func withAddresses(list []string, seeds int, more []string) []string {
+	for _, address := range more {
+		if address != "" && len(list) < seeds+maxProbes && !slices.Contains(list, address) {
+			list = append(list, address)
+		}
+	}
+	return list
+}

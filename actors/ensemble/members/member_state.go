@@ -1,0 +1,123 @@
+package members
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/bootstrap"
+	"troupe/cluster/health"
+	"troupe/cluster/membership"
+	"troupe/persistence"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A self-managed member persists its own id and the membership, which its start needs before the data are recovered. A
+// member of a static ensemble does so too, although it never uses them. That allows a rolling conversion from server.N
+// lines to ensemble.servers, in which each server restarts as the same member.
+
+// removalCheckInterval is the interval between checkRemoval messages.
+const removalCheckInterval = 500 * time.Millisecond
+
+// loadMemberState reads the membership file.
+func (e *Ensemble) loadMemberState() (err error) {
+	cfg, files := e.o.Config, e.o.Persistence.Files
+	if err := metadata.MergeLegacyAbsentVoters(cfg.DataDir, files); err != nil && !errors.Is(err, persistence.ErrDamaged) {
+		return err
+	}
+	e.stored, err = metadata.MembershipOf(cfg.DataDir, files)
+	if errors.Is(err, persistence.ErrDamaged) && !cfg.Gather.Enabled() {
+		e.logDiscarded(metadata.MembershipFile.Name)
+		return metadata.SetMembership(cfg.DataDir, files, metadata.Membership{})
+	}
+	return err
+}
+
+// updateMemberState applies change to the membership file. It must run within membersActor.write.
+func (e *Ensemble) updateMemberState(change func(*bootstrap.MemberState)) error {
+	stored, err := metadata.MembershipOf(e.o.Config.DataDir, e.o.Persistence.Files)
+	if err != nil {
+		return err
+	}
+	state := bootstrap.MemberState(stored)
+	change(&state)
+	if state == bootstrap.MemberState(stored) {
+		return nil
+	}
+	return metadata.SetMembership(e.o.Config.DataDir, e.o.Persistence.Files, metadata.Membership(state))
+}
+
+func (a *membersActor) onRoleServing(c actor.Context) {
+	a.servingSince = time.Now()
+	a.deleteFormerRules()
+	a.storeMemberState(c, true, 0)
+	if a.o.Config.Gather.Enabled() && (a.stored.Leaving || a.o.Config.Gather.Rejoin) {
+		c.Send(c.Self(), &checkRemoval{a.servingSince})
+	}
+}
+
+// onCheckRemoval checks whether a server that may have been removed is still a member, or must rejoin.
+func (a *membersActor) onCheckRemoval(c actor.Context, m *checkRemoval) {
+	if mode := a.o.Metrics.Role(); m.servingSince != a.servingSince || mode == "" || mode == metrics.RoleReadOnly {
+		return
+	}
+	servedFor := time.Since(a.servingSince)
+	a.storeMemberState(c, true, servedFor)
+	if servedFor < bootstrap.LeaveRequestExpiry || !a.active.Load().lists(a.o.Config.MyID) {
+		later(c, removalCheckInterval, m)
+	}
+}
+
+// storeMemberState persists the active membership, and tells the parent if the server has to rejoin.
+func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor time.Duration) {
+	cfg, active, parent := a.o.Config, a.active.Load(), c.Parent()
+	if !cfg.Gather.Enabled() {
+		a.write(func() { a.storeStaticMember(active) })
+		return
+	}
+	applied := wire.Zxid(a.o.Metrics.AppliedZxid.Load())
+	o := bootstrap.MembershipObservation{
+		Config: active.String(), InMembership: active.lists(cfg.MyID), ServedFor: servedFor,
+		Leaving: a.state.request == peermsg.RequestLeave, AlwaysRejoin: cfg.Gather.Rejoin,
+		ConfigIsFinal: serves && membership.ReconfigIsComplete(active.version, applied),
+	}
+	var warning health.Reason
+	if !o.InMembership {
+		warning = reason.NotAMember.New()
+	}
+	a.o.Metrics.PeerWarnings.Set(cfg.MyID, warning)
+	a.write(func() {
+		if a.active.Load() != active { // a later membership is about to be stored
+			return
+		}
+		rejoin := false
+		if err := a.updateMemberState(func(p *bootstrap.MemberState) { rejoin = p.Observe(o) }); err != nil {
+			a.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("the new membership is active, but could not be stored in dataDir")
+		} else if rejoin {
+			a.root.Send(parent, &Removed{})
+		}
+	})
+}
+
+// storeStaticMember persists the id and the membership of a member of a static ensemble.
+func (e *Ensemble) storeStaticMember(active *activeMembership) {
+	self := e.o.Config.MyID
+	if !active.lists(self) {
+		return
+	}
+	err := e.updateMemberState(func(p *bootstrap.MemberState) {
+		p.DiskID, p.ServerID, p.Config = cmp.Or(p.DiskID, rand.Text()), self, active.String()
+		p.Leaving, p.HasLeft = false, false
+	})
+	if err != nil {
+		e.o.Log.Warn().Str("code", "membership_not_stored").Err(err).
+			Msg("cannot store the membership in dataDir; this matters only if you plan to convert the ensemble from server.N lines to ensemble.servers")
+	}
+}

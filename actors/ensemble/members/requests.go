@@ -1,0 +1,102 @@
+package members
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/cluster/bootstrap"
+	"troupe/cluster/membership"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// This file has the requests that this server makes of the leader's autopilot, for an operator.
+
+// onRequest sends a membership request to the leader in the background, and replies to the sender when it has an answer.
+func (a *membersActor) onRequest(c actor.Context, m *Request) {
+	replyTo := c.Sender()
+	switch {
+	case !a.o.Config.Gather.Enabled() && m.DeadMember != 0:
+		c.Respond(&Reply{Err: errors.New("this ensemble is not self-managed (zoo.cfg does not set ensemble.servers): use 'troupe ensemble remove'")})
+		return
+	case !a.o.Config.Gather.Enabled():
+		c.Respond(&Reply{Err: errors.New("this ensemble is not self-managed (zoo.cfg does not set ensemble.servers): " +
+			"change its membership with 'troupe ensemble add' and 'troupe ensemble remove'")})
+		return
+	case m.DeadMember != 0:
+		a.busy.Go(func() { a.root.Send(replyTo, a.forceLeave(m.DeadMember)) })
+		return
+	}
+	a.state.request = m.Request // the leader verifies a request by calling back
+	a.publish()
+	if m.Request != peermsg.RequestLeave {
+		a.busy.Go(func() { a.root.Send(replyTo, &Reply{PendingReason: a.askLeader(a.ctx, m.Request)}) })
+		return
+	}
+	var err error
+	stored := a.write(func() { err = a.updateMemberState((*bootstrap.MemberState).RequestLeave) })
+	a.busy.Go(func() {
+		<-stored
+		if err != nil {
+			a.root.Send(replyTo, &Reply{Err: err})
+		} else if pending := a.askLeader(a.ctx, m.Request); pending != "" {
+			a.root.Send(replyTo, &Reply{PendingReason: pending})
+		} else {
+			a.tell(&leaveConfirmed{replyTo})
+		}
+	})
+}
+
+// onLeaveConfirmed persists that this server has left, before the operator learns of it.
+func (a *membersActor) onLeaveConfirmed(m *leaveConfirmed) {
+	a.write(func() {
+		a.root.Send(m.replyTo, &Reply{Err: a.updateMemberState((*bootstrap.MemberState).ConfirmLeave)})
+	})
+}
+
+// askLeader asks the leader to remove this server, or to pause or resume the autopilot. It returns "" once that is done,
+// and otherwise why the request is pending.
+func (e *Ensemble) askLeader(ctx context.Context, request peermsg.MembershipRequest) (pending string) {
+	address := e.leaderAddress()
+	if address == "" {
+		return "there is no leader"
+	}
+	var answer peermsg.NodeInfo
+	if e.leads() {
+		answer.AssignedID, answer.PendingReason = e.submitRequest(membership.Request{Kind: request, ID: e.o.Config.MyID})
+	} else {
+		ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+		defer cancel()
+		var err error
+		if answer, err = e.o.Network.ExchangeNodeInfo(ctx, address, e.nodeInfo()); err != nil {
+			return "the leader does not answer: " + err.Error()
+		}
+	}
+	if answer.AssignedID == 0 {
+		return cmp.Or(answer.PendingReason, "the leader has just been asked")
+	}
+	return ""
+}
+
+// forceLeave asks this server's autopilot to remove a member that is down.
+func (e *Ensemble) forceLeave(id wire.ServerID) *Reply {
+	switch address := e.leaderAddress(); {
+	case address == "":
+		return &Reply{PendingReason: "there is no leader"}
+	case !e.leads():
+		return &Reply{Err: fmt.Errorf("only the leader can force a member to leave: run the command on %s", address)}
+	}
+	if removed, why := e.submitRequest(membership.Request{Kind: peermsg.RequestLeave, ID: id, Forced: true}); removed == 0 {
+		return &Reply{PendingReason: cmp.Or(why, "the removal is in progress")}
+	}
+	return &Reply{}
+}
+
+// leads reports whether this server is the elected leader.
+func (e *Ensemble) leads() bool {
+	return wire.ServerID(e.o.Metrics.Ensemble.Leader.Load()) == e.o.Config.MyID
+}

@@ -1,0 +1,23 @@
+package members
+
+import (
+	"troupe/persistence/metadata"
+	"troupe/wire/peermsg"
+)
+
+// restored identifies the backup restore that this server's data descends from.
+type restored struct {
+	point    peermsg.RestorePoint
+	replaced []string // ids of the ensembles whose data a restore has replaced here
+}
+
+// loadRestored reads which backup the data descend from, and which ensembles the restore has replaced.
+func (e *Ensemble) loadRestored() error {
+	record, err := metadata.LoadRestoreRecord(e.o.Config.DataDir, e.o.Persistence.Files)
+	if err != nil {
+		return err
+	}
+	replaced, err := metadata.RetiredClusterIDs(e.o.Config.DataDir, e.o.Persistence.Files)
+	e.restored = restored{record.RestorePoint, replaced}
+	return err
+}

@@ -1,0 +1,138 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/members"
+	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/recovery"
+)
+
+// start takes a server from its files to serving, at each start of the process and each restart of the replica. The
+// steps that read the disk or wait for other servers run in a goroutine. The function that they return runs in the actor.
+func (r *Replica) start(c actor.Context) {
+	cfg := r.o.Config
+	r.startInBackground(c, func(ctx context.Context) (spawn func(actor.Context), err error) {
+		// 1. A new member sets aside data from a standalone run that no client has written to.
+		if err := r.quarantineUnusedData(); err != nil {
+			return nil, err
+		}
+		// 2. A self-managed server without an id bootstraps or joins an ensemble, and then restarts as a member.
+		if cfg.NeedsBootstrap() {
+			return nil, members.Bootstrap(ctx, r.membersOptions())
+		}
+		// 3. Rebuild the tree from the snapshot and the log, or take it from Apache ZooKeeper.
+		data, err := r.recoverData(ctx)
+		if err != nil {
+			return nil, err
+		}
+		// 4. Find out who the other members are. A standalone server checks that its data know of none.
+		var ensemble *members.Ensemble
+		if r.o.Network != nil {
+			ensemble, err = members.Load(r.membersOptions(), data)
+		} else {
+			err = data.CheckStandalone(cfg, r.o.Persistence)
+		}
+		if err == nil {
+			err = data.PrepareToServe(cfg.AutoRepair)
+		}
+		if err != nil {
+			r.closeOldLeaderConn()
+			return nil, errors.Join(err, data.Close())
+		}
+		return func(c actor.Context) {
+			r.disk, r.ensemble, r.busy, r.failure = data.Store, ensemble, new(sync.WaitGroup), nil
+			if r.closing {
+				r.closeOldLeaderConn()
+				r.end(c)
+				return
+			}
+			// 5. Start the log, the checkpointer and the tree.
+			r.peerOptions = r.spawnDataActors(c, data)
+			// 6. Start the peer. It runs an election, and sends peer.Serving once this server leads or follows. Receive
+			// passes that on to the server, which then admits clients. During a live migration, the server first follows
+			// the old ensemble, and onCutover starts the peer.
+			if r.joined != nil {
+				r.spawnApacheFollower(c)
+			} else {
+				r.spawnPeer(c, nil)
+			}
+			r.notifyParent(c, &Recovered{Store: r.disk, Tree: r.tree})
+		}, nil
+	})
+}
+
+// startInBackground runs the blocking part of a start in a goroutine, and sends its result to onRecoveryDone.
+func (r *Replica) startInBackground(c actor.Context, load func(context.Context) (func(actor.Context), error)) {
+	if r.closing {
+		return
+	}
+	r.booting = true
+	r.members, r.forwarder = nil, nil
+	r.starts = append(r.starts, time.Now())
+	r.o.Metrics.ReplicaStarts.Add(1)
+	self, root := c.Self(), c.ActorSystem().Root
+	ctx, cancel := context.WithCancel(context.Background())
+	r.cancelStart = cancel
+	go func() {
+		spawn, err := load(ctx)
+		root.Send(self, &recoveryDone{spawn, err})
+	}()
+}
+
+func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
+	r.booting = false
+	switch {
+	case m.err == nil:
+		m.spawn(c)
+	case r.closing: // the shutdown has canceled the recovery
+		r.notifyParent(c, &Closed{})
+	default:
+		r.notifyParent(c, &Fatal{m.err})
+	}
+}
+
+// recoverData opens the data files. A server that migrates from a running Apache ZooKeeper ensemble also joins that
+// ensemble's leader.
+func (r *Replica) recoverData(ctx context.Context) (*recovery.Data, error) {
+	r.joined = nil
+	switch {
+	case r.takenOver:
+		return recovery.OpenOrImport(r.o.Config, r.o.Persistence, r.o.Log)
+	case len(r.o.Config.Follow) > 0:
+		return r.recoverAndFollow(ctx)
+	}
+	return r.recoverWithoutFollow(ctx)
+}
+
+func (r *Replica) membersOptions() members.Options {
+	o := r.o
+	return members.Options{
+		Config: o.Config, Persistence: o.Persistence, Metrics: o.Metrics, Log: o.Log, Network: o.Network,
+		ProcessID: o.ProcessID, HasClientWrites: r.hasClientWrites.Load,
+	}
+}
+
+// spawnPeer starts the members actor and the peer, which elects a leader with the other servers. cutover is nil unless an
+// Apache ZooKeeper ensemble has just handed over.
+func (r *Replica) spawnPeer(c actor.Context, cutover *apache.TakeoverDone) {
+	var handedOver apache.TakeoverDone
+	if cutover != nil {
+		handedOver = *cutover
+	}
+	if r.ensemble != nil {
+		r.members = r.watchChild(c, r.ensemble.Spawn(c, r.busy, handedOver.Zxid))
+	}
+	options := r.peerOptions
+	r.peer = r.child(c, "peer", func() actor.Actor { return peer.New(options) })
+	if r.ensemble != nil {
+		r.ensemble.Connect(r.peer)
+	}
+	r.watchOldEnsemble(c, handedOver.SessionTimeouts)
+}
