@@ -183,10 +183,11 @@ func (n *Conn) assign(now time.Duration) {
 	}
 	to.conns++
 	to.held.add(n.held, 1)
-	if from != nil && !n.created { // the memory only changes its owner, which is no growth
-		for r := range resources {
-			to.excuse(r, n.held[r].Bytes)
-		}
+	// The memory only changes its owner, which is no growth. But a new session that authenticates adds to its user's connections.
+	to.excuse(Watches, n.held[Watches].Bytes)
+	to.excuse(Ephemerals, n.held[Ephemerals].Bytes)
+	if !n.created {
+		to.excuse(Connections, n.held[Connections].Bytes)
 	}
 	n.client.Store(to)
 }

@@ -126,14 +126,21 @@ func (c *Controller) checkGrowth(cl *client, p *pressure) {
 		if !c.guard.underPressure {
 			g.calm = g.peak
 		}
-		if !rose || r == Ephemerals || r == Sessions || min(g.run(), g.peak-g.calm) < evictGrowth*p.percent {
-			continue
-		}
-		sustained := g.rose-g.began >= sustainedGrowth || g.run() >= largeGrowth*p.percent
-		if p.within(burstMargin) || sustained && p.within(evictMargin) {
+		if rose && (r == Watches || r == Connections) && g.isLeak(*p) {
 			c.evict(cl, r, reasonLeak, p)
 		}
 	}
+}
+
+// isLeak reports whether growth that has just reached a new peak warrants an eviction.
+func (g *growth) isLeak(p pressure) bool {
+	underPressure, large := g.peak-g.calm, g.run() >= largeGrowth*p.percent
+	if min(g.run(), underPressure) < refuseGrowth*p.percent || underPressure < evictGrowth*p.percent && !large {
+		return false
+	}
+	repeated := g.settled-g.calm >= refuseGrowth*p.percent // an earlier run under the same pressure has reached a plateau
+	sustained := large || repeated || g.rose-g.began >= sustainedGrowth
+	return p.within(burstMargin) || sustained && p.within(evictMargin)
 }
 
 // tickMemory does the memory check of each tick, and moves the baselines that growth is measured from.

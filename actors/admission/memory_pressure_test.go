@@ -158,7 +158,10 @@ func TestMemoryPressure_SparesClientsThatDoNotLeak(t *testing.T) {
 }
 
 func TestMemoryPressure_EvictsTheConnectionThatGrows(t *testing.T) {
-	for name, pause := range map[string]time.Duration{"fast": 0, "slow": 3 * time.Minute} {
+	for name, leak := range map[string]struct {
+		megabytes int
+		pause     time.Duration
+	}{"fast": {1, 0}, "slow": {1, 3 * time.Minute}, "stepwise": {3, time.Minute}} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newMemoryFixture(10)
 			sameAddress, other, leaker := f.connect("10.0.0.1"), f.connect("10.0.0.2"), f.connect("10.0.0.1")
@@ -166,8 +169,8 @@ func TestMemoryPressure_EvictsTheConnectionThatGrows(t *testing.T) {
 			other.grow(Watches, 35)
 			f.pass(time.Minute)
 			for leaker.evictedFor == "" && leaker.megabytes[Watches] < 14 {
-				leaker.grow(Watches, 1)
-				f.pass(pause)
+				leaker.grow(Watches, leak.megabytes)
+				f.pass(leak.pause)
 			}
 			if leaker.evictedFor != reasonLeak || leaker.sessionEnded || sameAddress.evictedFor != "" || other.evictedFor != "" {
 				t.Errorf("%s leak: evicted %q, %q and %q, session ended = %v; want only the leaker's connection closed, below 90 %%",
