@@ -85,7 +85,6 @@ func newRestoreRelease() *cobra.Command {
 	flags.StringVar(&r.FromPod, "from-pod", "", "restore from this pod's backup volume")
 	flags.StringVar(&zxid, "zxid", "", "the last transaction to restore")
 	flags.StringVar(&when, "time", "", "restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z")
-	flags.Int("timeline", 0, "the backup's timeline, if several were alive at the restore point")
 	flags.BoolVar(&replace, "replace", false, "stop the servers and replace their data")
 	flags.BoolVar(&resume, "resume", false, "finish an interrupted restore")
 	flags.BoolVar(&abort, "abort", false, "give up an interrupted restore, and start the servers")
