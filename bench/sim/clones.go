@@ -27,6 +27,8 @@ func (w *world) cloneServer(n *node) *node {
 	c := w.clone(n, pick(w, w.snapshots[n]))
 	if c != nil {
 		w.watchOriginal(n, c)
+		// A copy of a former sole voter needs nobody's vote, and a restored ensemble is not its own any more.
+		w.separated = w.separated || c.member() && c.lineage().IsSoleVoter && c.disk.ensemble != n.disk.ensemble
 	}
 	return c
 }
