@@ -44,7 +44,7 @@ func (h *ResourceUsage) evictable() int64 {
 func (c *Controller) evictLargestBacklog(p *pressure) {
 	g := &c.guard
 	pausing := g.evictedAt != 0 && p.now-g.evictedAt < evictPause && g.total <= g.totalAfterEviction+g.step
-	if !p.within(evictMargin) || pausing {
+	if !p.within(largeMargin) || pausing {
 		return
 	}
 	atLeast := largeGrowth * p.percent
@@ -100,7 +100,7 @@ func (c *Controller) evict(cl *client, r Resource, why disconnects.Reason, p *pr
 	slices.SortFunc(conns, func(a, b *Conn) int { // ties go to the newest connection
 		return cmp.Or(cmp.Compare(blame(b), blame(a)), cmp.Compare(b.number, a.number))
 	})
-	target := max((p.fullAt-evictMargin-1)*p.percent, p.needed-cl.held[r].Bytes/2)
+	target := max((p.fullAt-largeMargin-1)*p.percent, p.needed-cl.held[r].Bytes/2)
 	var worst int64
 	for _, n := range conns {
 		worst = max(worst, blame(n))

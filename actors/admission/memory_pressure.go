@@ -18,7 +18,8 @@ type Memory struct {
 // before the writes of all clients are refused.
 const (
 	refuseMargin = 10 // memory pressure begins: a client that grows is refused ephemerals and sessions
-	evictMargin  = 4  // a client whose growth is sustained or large is evicted
+	largeMargin  = 7  // a client whose growth is large is evicted; the samples are noisy under such a load
+	evictMargin  = 4  // a client whose growth is sustained is evicted
 	burstMargin  = 1  // a client is evicted even for a short burst of growth
 	hysteresis   = 3  // points by which usage must fall below the threshold before a refusal ends
 	// defaultFullPercent takes the place of memory.fullAt=0, which turns off leak protection but still bounds unread replies.
@@ -38,7 +39,7 @@ const (
 // MemoryThresholds returns the percentages of the memory limit from which a leaking client is refused ephemerals and
 // sessions, and from which it is evicted.
 func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
-	return int64(fullAt - refuseMargin), int64(fullAt - evictMargin)
+	return int64(fullAt - refuseMargin), int64(fullAt - largeMargin)
 }
 
 const (
@@ -139,8 +140,8 @@ func (g *growth) isLeak(p pressure) bool {
 		return false
 	}
 	repeated := g.settled-g.calm >= refuseGrowth*p.percent // an earlier run under the same pressure has reached a plateau
-	sustained := large || repeated || g.rose-g.began >= sustainedGrowth
-	return p.within(burstMargin) || sustained && p.within(evictMargin)
+	sustained := repeated || g.rose-g.began >= sustainedGrowth
+	return p.within(burstMargin) || sustained && p.within(evictMargin) || large && p.within(largeMargin)
 }
 
 // tickMemory does the memory check of each tick, and moves the baselines that growth is measured from.

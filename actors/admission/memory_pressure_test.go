@@ -142,7 +142,7 @@ func TestMemoryPressure_SparesClientsThatDoNotLeak(t *testing.T) {
 		},
 		"a backlog of events while memory is free": func(f *memoryFixture) *testConn {
 			c := f.connect("10.0.0.1")
-			c.grow(Replies, 55)
+			c.grow(Replies, 52)
 			return c
 		},
 	} {

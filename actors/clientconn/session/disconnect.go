@@ -160,7 +160,7 @@ func (s *Session) stop(c actor.Context, why error) {
 		c.Stop(c.Self())
 		return
 	}
-	s.state, s.queue = leaving, nil
+	s.state, s.queue, s.laterChunks = leaving, nil, nil
 	s.leave(c)
 	s.awaitLeader(c)
 }

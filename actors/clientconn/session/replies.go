@@ -47,11 +47,7 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		s.unwritten += extra
 	}
 	s.updateTreeUsage(m.ResourceUsage)
-	if unsent := s.pings.withoutAnswered(m.Replies); s.queue == nil {
-		s.queue = unsent
-	} else {
-		s.queue = append(s.queue, unsent...)
-	}
+	s.enqueue(s.pings.withoutAnswered(m.Replies))
 	budget := maxPooledBuffer // bytes that may be written without waiting for the fair scheduler
 	for _, g := range done {
 		budget += g.PrepaidBytes()

@@ -26,6 +26,30 @@ func TestSession_QueuesAnyNumberOfEventsWhileMemoryIsFree(t *testing.T) {
 	}
 }
 
+func TestSession_LongQueueKeepsItsOrderAndItsCharge(t *testing.T) {
+	s := &Session{window: testWindow(1, testShared(1, 1, 1<<25)), out: new(outbox)}
+	var last, first wire.Xid
+	for _, size := range []int{1, maxQueueChunk, 3, 2 * maxQueueChunk, 0, 5, maxQueueChunk, 1} {
+		replies := make([]wire.Reply, size)
+		for i := range replies {
+			last++
+			replies[i].Xid = last
+		}
+		s.enqueue(replies)
+		s.report()
+	}
+	for ; len(s.queue) > 0; s.dequeue() {
+		left := int64(last - first)
+		first++
+		if got := s.held.queued; s.queue[0].Xid != first || got.Count != left || got.Bytes != left*replyOverhead {
+			t.Fatalf("xid %d is next, and %+v is charged; want xid %d, and %d replies", s.queue[0].Xid, got, first, left)
+		}
+	}
+	if first != last || s.held.queued.Bytes != 0 {
+		t.Errorf("%d of %d replies came out, and %d bytes are still charged", first, last, s.held.queued.Bytes)
+	}
+}
+
 func TestSession_OneLargeEphemeralDoesNotInflateTheOthers(t *testing.T) {
 	s := &Session{creates: true, window: testWindow(1, testShared(1, 1, 1<<25))}
 	s.window.ephemeralBytes.Store(50)

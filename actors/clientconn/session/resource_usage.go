@@ -20,8 +20,8 @@ const (
 // connUsage tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
 type connUsage struct {
 	tree                   responder.ResourceUsage
-	counted                int // number of queued replies whose size is already included in queueBytes
-	queueBytes             int
+	counted                int                      // number of replies at the front of Session.queue that are already charged
+	queued                 admission.ResourceAmount // those replies, and all in Session.laterChunks
 	ephemerals             admission.ResourceAmount
 	restoredEphemeralBytes int64 // the memory of the ephemerals that a resumed session had at its first reply
 	hasTreeUsage           bool  // the tree has reported the connection's usage
@@ -92,18 +92,6 @@ func footprint(r *wire.Reply) int {
 	return replyOverhead
 }
 
-// dequeue removes the first reply from the queue.
-func (s *Session) dequeue() {
-	if h := &s.held; h.counted > 0 {
-		h.counted, h.queueBytes, h.changed = h.counted-1, h.queueBytes-footprint(&s.queue[0]), true
-		if key, _ := longList(&s.queue[0]); key != nil {
-			s.window.ReleaseSharedReply(key)
-		}
-	}
-	s.queue[0] = wire.Reply{}
-	s.queue = s.queue[1:]
-}
-
 // report tells admission control how much memory the connection holds in watches, ephemerals and unsent replies.
 // Replies that the socket accepts immediately are never counted.
 func (s *Session) report() {
@@ -111,14 +99,11 @@ func (s *Session) report() {
 	if !h.changed && !s.out.draining && h.counted == len(s.queue) {
 		return
 	}
-	for ; h.counted < len(s.queue); h.counted++ {
-		h.queueBytes += footprint(&s.queue[h.counted])
-		if key, bytes := longList(&s.queue[h.counted]); key != nil {
-			s.window.HoldSharedReply(key, int64(bytes))
-		}
-	}
+	s.chargeQueued(s.queue[h.counted:])
+	h.counted = len(s.queue)
 	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed
 	watches := admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes}
-	replies := admission.ResourceAmount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))}
+	replies := h.queued
+	replies.Bytes += int64(cap(s.out.writing) + s.out.shared + cap(s.out.next))
 	s.window.ReportUsage(watches, h.ephemerals, replies, admission.Restored{Watches: h.tree.RestoredWatchBytes, Ephemerals: h.restoredEphemeralBytes})
 }

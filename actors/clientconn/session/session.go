@@ -90,6 +90,7 @@ type Session struct {
 	state       state
 	outstanding []requestBatch // requests without a reply, in order
 	queue       []wire.Reply   // replies and events for which the output buffer has no room yet
+	laterChunks [][]wire.Reply // the rest of a long queue; empty if queue is
 	unwritten   int            // flow-control credits to return once the socket has accepted the replies
 	partial     int            // how much of the first queued reply has been encoded, if it is sent in chunks
 	submitted   bool           // the connection may have a write in flight at the leader

@@ -191,12 +191,12 @@ func (m *matrix) burstOfEvents(t *testing.T) {
 	}
 	m.changeCache(t, 0)
 	java := m.drivers[0]
-	m.expectEvents(t, java, m.pick(150_000, 300_000), func() {})
+	m.expectEvents(t, java, burstPath, m.pick(150_000, 300_000), func() {})
 }
 
 // expectEvents fires events for the Java driver's recursive watch, calls then, and waits until all have arrived.
-func (m *matrix) expectEvents(t *testing.T, java *driver, events int, then func()) {
-	m.apply(t, slices.Repeat([]wire.Request{&wire.SetData{Path: burstPath, Version: -1}}, events))
+func (m *matrix) expectEvents(t *testing.T, java *driver, path string, events int, then func()) {
+	m.apply(t, slices.Repeat([]wire.Request{&wire.SetData{Path: path, Version: -1}}, events))
 	then()
 	wait.Succeeds(t, "the recursive watch gets every event", func() error {
 		got, err := java.ask("events")
@@ -221,10 +221,12 @@ func (m *matrix) pausedProcess(t *testing.T) {
 
 // longPause pauses a client for longer than a server waits by default, with more output pending than its socket holds.
 func (m *matrix) longPause(t *testing.T) {
+	path := burstPath + strings.Repeat("x", 1900)
+	m.apply(t, []wire.Request{createOp(path, nil)})
 	d := startDriver(t, "java", javaDriver("plain")(t), m.newChecker(t, 100), 2*time.Minute)
 	m.awaitCache(t, d)
 	require.NoError(t, d.process.Signal(syscall.SIGSTOP))
-	m.expectEvents(t, d, 250_000, func() {
+	m.expectEvents(t, d, path, 10_000, func() {
 		time.Sleep(36 * time.Second)
 		require.NoError(t, d.process.Signal(syscall.SIGCONT))
 	})

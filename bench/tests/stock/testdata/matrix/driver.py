@@ -44,7 +44,7 @@ class Aiozk:
         import aiozk
 
         # The default policy resends a write after a lost connection, which makes duplicates on any server.
-        self.zk = aiozk.ZKClient(address, session_timeout=timeout / 1000, retry_policy=aiozk.RetryPolicy.once())
+        self.zk = aiozk.ZKClient(address, session_timeout=timeout / 1000, retry_policy=aiozk.RetryPolicy.once(), read_timeout=60)
         await self.zk.start()
         self.refresher = asyncio.create_task(self.refresh(aiozk))
 
