@@ -207,7 +207,8 @@ func (m *matrix) verify(t *testing.T, d *driver, mayDisconnect bool) {
 		if !mayDisconnect && (counts.connections > 0 || successful < sent) {
 			t.Errorf("%d reconnects and %d failed writes, want none", counts.connections, sent-successful)
 		}
-		if counts.sessions > 0 && d.name != "clickhouse" { // ClickHouse never resumes a session
+		// ClickHouse never resumes a session, and aiozk abandons its own if a server closes the connection during the handshake.
+		if counts.sessions > 0 && d.name != "clickhouse" && d.name != "aiozk" {
 			t.Error("the client has lost its session")
 		}
 	}()

@@ -2,6 +2,7 @@ package stock_test
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/wire"
+	"troupe/wire/probe"
 )
 
 // wireChecker is a proxy between one client and the servers. It checks that every reply answers exactly one request,
@@ -56,16 +58,26 @@ func startWireChecker(t *testing.T, source net.IP, servers []string) *wireChecke
 
 func (w *wireChecker) addr() string { return w.listener.Addr().String() }
 
-// relay forwards a connection to the first server that is up, until either side closes it.
-func (w *wireChecker) relay(client net.Conn) {
-	defer client.Close()
-	var server net.Conn
+// dial connects to the first server that serves clients, and returns nil if there is none. A client has only the proxy's
+// address, and so could not skip a server that is starting.
+func (w *wireChecker) dial() net.Conn {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
 	for _, addr := range w.servers {
-		if conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: w.source}}).Dial("tcp", addr); err == nil {
-			server = conn
-			break
+		if mode, err := probe.Mode(ctx, addr); err != nil || mode == "" {
+			continue
+		}
+		if conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: w.source}}).DialContext(ctx, "tcp", addr); err == nil {
+			return conn
 		}
 	}
+	return nil
+}
+
+// relay forwards a connection until either side closes it.
+func (w *wireChecker) relay(client net.Conn) {
+	defer client.Close()
+	server := w.dial()
 	if server == nil {
 		return
 	}
