@@ -46,10 +46,19 @@ func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
 	t.Parallel()
 	servertest.SkipUnlessLong(t)
 	u := &upgrade{T: t, old: servertest.ReleasedBinary(t, previousRelease), new: binary(t)}
-	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", holdVersion, "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
+	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
 	u.awaitProgress()
 	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)
+	for _, s := range u.Servers { // only now, or the previous release would have held the version of its own predecessor
+		config, err := os.ReadFile(configOf(s))
+		if err == nil {
+			err = os.WriteFile(configOf(s), append(config, holdVersion+"\n"...), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 
 	u.run(0, u.new, stopped)
 	ready(t, u.Servers[0])
