@@ -80,6 +80,7 @@ func (p *parser) warnOfKeeperACLChanges(c *Config) {
 		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
 	}
 	if e := p.entries[fourLetterWordsKey]; e.line != 0 && e.value != "*" && c.Admin.Enabled {
-		p.warn(e, "this allow list also applies over HTTP: /api/v1/commands returns 403 for four-letter words that are not listed")
+		p.warn(e, "this allow list also applies over HTTP: /api/v1/commands returns 403 for four-letter words that are not listed, and "+
+			"/commands/handover needs authentication unless ydld is listed")
 	}
 }

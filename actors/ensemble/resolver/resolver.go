@@ -3,6 +3,10 @@
 // Each lookup runs in the background with its own deadline. Callers have much shorter deadlines, so a lookup that was
 // canceled with its caller would never fail over to the second name server. Answers are cached, and failures are
 // retried with backoff. While no name server responds, the last answer is used, even after a restart.
+//
+// An answer is fresh for a second. A name that does not exist (NXDOMAIN) loses its last address, and is looked up again
+// after 250 ms, then with exponential backoff up to 4 s. SERVFAIL counts as no answer. The last answers are stored in
+// troupe/dns-cache in the dataDir. SRV targets are absolute names, to which no search domain applies.
 package resolver
 
 import (

@@ -86,6 +86,15 @@ func TestAllowList_AlsoKeepsAnonymousCallersFromTransferringLeadership(t *testin
 			return nil
 		})
 	}
+	q, err := http.NewRequest(http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/commands/handover", restricted.http), nil)
+	require.NoError(t, err)
+	q.Header.Set("Authorization", "ip")
+	r, err := http.DefaultClient.Do(q)
+	require.NoError(t, err)
+	require.NoError(t, r.Body.Close())
+	if r.StatusCode != http.StatusForbidden {
+		t.Errorf("an anonymous handover has status %d, want 403", r.StatusCode)
+	}
 }
 
 func TestCommands_ReportSettingsByKeeperKeyNames(t *testing.T) {

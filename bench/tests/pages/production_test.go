@@ -7,25 +7,26 @@ import (
 	"testing"
 )
 
-// threeMachines creates the machines zk1 to zk3 on a bridge. Each has its own network, host name and directories, which
-// a sleeping process keeps alive.
+// threeMachines creates the machines zk1 to zk3 on a bridge, and defines the shell function machine for more. Each has
+// its own network, host name and directories, which a sleeping process keeps alive.
 const threeMachines = `mount -t tmpfs none /run
 mount -t tmpfs none /var/log
 mkdir /var/log/troupe
 ip link add br0 type bridge
 ip addr add 10.77.0.254/24 dev br0
 ip link set br0 up
-for id in 1 2 3; do
-	echo "10.77.0.$id zk$id" >> /etc/hosts
-	unshare --net --mount --uts sh -ec "hostname zk$id
+machine() {
+	echo "10.77.0.$2 $1" >> /etc/hosts
+	unshare --net --mount --uts sh -ec "hostname $1
 		for dir in /etc/troupe /var/lib /var/backups /var/log/troupe; do mount -t tmpfs none \$dir; done
-		echo \$\$ > /run/zk$id
+		echo \$\$ > /run/$1
 		exec sleep infinity" >/dev/null 2>&1 &
-	timeout 60 sh -c "until [ -s /run/zk$id ]; do sleep 0.05; done"
-	ip link add veth$id type veth peer name eth0 netns $(cat /run/zk$id)
-	ip link set veth$id master br0 up
-	ssh root@zk$id "ip addr add 10.77.0.$id/24 dev eth0 && ip link set eth0 up && ip link set lo up"
-done
+	timeout 60 sh -c "until [ -s /run/$1 ]; do sleep 0.05; done"
+	ip link add veth$2 type veth peer name eth0 netns $(cat /run/$1)
+	ip link set veth$2 master br0 up
+	ssh root@$1 "ip addr add 10.77.0.$2/24 dev eth0 && ip link set eth0 up && ip link set lo up"
+}
+for id in 1 2 3; do machine zk$id $id; done
 cd /run
 `
 
@@ -50,6 +51,7 @@ done
 // fakeUnitStart runs the ExecStart line of a packaged unit, and waits until the service is up, as systemd does for
 // Type=notify.
 const fakeUnitStart = `#!/bin/sh -e
+[ "$*" != "disable --now troupe" ] || exec troupe stop /etc/troupe/zoo.cfg
 [ "$1 $2" = "enable --now" ]
 unit=/usr/bin/$3.service
 for file in $(sed -n 's/^EnvironmentFile=//p' $unit); do
@@ -63,8 +65,9 @@ esac
 timeout 120 sh -c "until $up; do sleep 0.1; done" || { cat /var/log/troupe/*; exit 1; }
 `
 
-func TestProduction_GuideDeploysThreeSecuredServers(t *testing.T) {
-	t.Parallel()
+// systemdPrograms returns the programs that the production guide needs in the sandbox, with the packaged units.
+func systemdPrograms(t *testing.T) map[string]string {
+	t.Helper()
 	programs := map[string]string{"ssh": fakeSSH, "scp": fakeSCP, "systemctl": fakeUnitStart}
 	for _, unit := range []string{"troupe.service", "troupe-backup.service"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "..", "cmd", "release", "deb", unit))
@@ -73,6 +76,11 @@ func TestProduction_GuideDeploysThreeSecuredServers(t *testing.T) {
 		}
 		programs[unit] = string(text)
 	}
+	return programs
+}
+
+func TestProduction_GuideDeploysThreeSecuredServers(t *testing.T) {
+	t.Parallel()
 	deploy := commandsOf(t, "production", "## 1. Create the certificates", "## 2. Create the users", "## 3. Write the configuration",
 		"## 4. Start the servers", "## 5. Verify the ensemble", "## 6. Enable continuous backups") +
 		"unset TROUPE_TLS_CA TROUPE_TLS_CERT\n" + commandsOf(t, "production", "## 8. Connect the applications")
@@ -83,7 +91,7 @@ curl -sf http://zk2:7000/metrics | grep '^has_quorum'
 curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 `
 	restart := "ssh root@zk2 sh -ex <<'END'\ncd /etc/troupe\n" + commandsOf(t, "operating", "## Rolling restart", "## Reload the configuration") + "END\n"
-	out := carryOut(t, threeMachines+deploy+afterwards+restart, programs)
+	out := carryOut(t, threeMachines+deploy+afterwards+restart, systemdPrograms(t))
 	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digest", "sasl: app",
 		"\nrefused without a certificate", "\nrefused without a password", "\nhas_quorum 1", "\ntroupe_backup_last_success",
 		"it is safe to stop server 2", "STOPPED", "healthy: 3 of 3 voters healthy", "reloaded")

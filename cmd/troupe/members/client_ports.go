@@ -16,7 +16,7 @@ import (
 // only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
 	e.found = make(map[wire.ServerID]string)
-	if !e.LacksClientPorts() {
+	if !slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -34,9 +34,9 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 	}
 }
 
-// LacksClientPorts reports whether some member's server.N line has no client port.
+// LacksClientPorts reports whether some member's client port is neither in its server.N line, nor can be assumed.
 func (e *Ensemble) LacksClientPorts() bool {
-	return slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 })
+	return slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return e.withClientPort(s).ClientPort == 0 })
 }
 
 // SetClientPort records the plaintext client port that a member has reported. A session with TLS cannot use it.

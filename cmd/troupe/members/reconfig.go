@@ -78,6 +78,9 @@ func (e *Ensemble) put(ctx context.Context, s serverlist.Server, leaving ...wire
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return err
 	}
+	if s.ClientPort == 0 { // as in ZooKeeper, an incremental request needs a plaintext client port
+		return e.reconfig(ctx, next, &wire.Reconfig{NewMembers: strings.TrimSpace(next.String())})
+	}
 	return e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s})), Leaving: joinIDs(leaving)})
 }
 
