@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"troupe/actors/config/serverlist"
+	"troupe/wire"
 )
 
 // sentences has the text of each event code; %[1]d is the server. Other events have their log line's message as detail.
@@ -46,6 +47,7 @@ var causes = map[Cause]string{
 	CauseLeaderLostQuorum:  "the previous leader, server %[1]d, lost contact with its quorum",
 	CauseLeaderStopped:     "the previous leader, server %[1]d, was stopped",
 	CauseOperator:          "an operator moved the leadership away from server %[1]d",
+	CauseLeaderRemoved:     "the previous leader, server %[1]d, was removed from the voters",
 	CauseSlowDisk:          "the previous leader, server %[1]d, had a slow disk",
 	CauseHandover:          "the previous leader, server %[1]d, handed over",
 	CauseOther:             "the leadership of server %[1]d ended",
@@ -76,6 +78,13 @@ func describe(e Event) string {
 
 func withServer(format string, id int64) string {
 	return strings.ReplaceAll(format, "%[1]d", fmt.Sprint(id))
+}
+
+// removesVoter reports whether a text of diffMembership removes or demotes a server.
+func removesVoter(diff string, id wire.ServerID) bool {
+	return slices.ContainsFunc(strings.Split(diff, "; "), func(change string) bool {
+		return change == fmt.Sprintf("-server.%d", id) || strings.HasPrefix(change, fmt.Sprintf("+server.%d=", id)) && strings.HasSuffix(change, ":observer")
+	})
 }
 
 // diffMembership describes a membership change with server.N lines: + for a new line, and - for a removed server.

@@ -66,6 +66,7 @@ const (
 	CauseLeaderLostQuorum  Cause = "leader_lost_quorum"
 	CauseLeaderStopped     Cause = "leader_stopped" // it was shut down gracefully
 	CauseOperator          Cause = "operator"
+	CauseLeaderRemoved     Cause = "leader_removed" // a membership change took its vote
 	CauseSlowDisk          Cause = "slow_disk"
 	CauseHandover          Cause = "handover" // the previous leader stepped down for a reason that the reporter does not know
 	CauseOther             Cause = "other"    // Detail has the reason

@@ -48,6 +48,9 @@ func TestMerge_NamesTheCauseOfAnElection(t *testing.T) {
 		{"an operator asks a third server", [][]Event{
 			record(1, followsThree, roleEnded("the leader says: handed over"), leads),
 			record(2, `{"code":"leadership_transfer_requested"}`)}, CauseOperator},
+		{"the leader is removed", [][]Event{
+			record(1, followsThree, roleEnded("the leader says: handed over"), leads),
+			{{Time: start, Code: "membership_changed", Detail: "-server.3; -server.30"}}}, CauseLeaderRemoved},
 		{"the partitioned leader knows best", [][]Event{
 			record(1, followsThree, roleEnded("the leader cannot be reached"), leads),
 			record(3, serving("leader", 3, 1), roleEnded("a quorum cannot be reached"), serving("follower", 1, 2))}, CauseLeaderLostQuorum},

@@ -19,9 +19,11 @@ const (
 	// fileName is beside the server's data files, not among them, so that a repair or a restore keeps the history.
 	fileName = "troupe_server.events"
 	// maxFileBytes is well above a full history.
-	maxFileBytes = 8 << 20
-	// observeInterval is also the least time between two writes of the file.
+	maxFileBytes    = 8 << 20
 	observeInterval = 500 * time.Millisecond
+	// A new event is stored at once, but at most every minWriteInterval. Mere repetitions wait for countWriteInterval,
+	// because they come from an overloaded server, or a slow disk.
+	minWriteInterval, countWriteInterval = 500 * time.Millisecond, time.Minute
 	// closeTimeout keeps a hung disk from delaying a shutdown.
 	closeTimeout = time.Second
 )
@@ -38,6 +40,7 @@ type Options struct {
 type History struct {
 	o             Options
 	closing, done chan struct{}
+	added         chan struct{} // wakes the writer
 	closeOnce     sync.Once
 
 	mu       sync.Mutex
@@ -46,7 +49,7 @@ type History struct {
 
 // Open continues the history in a data directory, until Close is called.
 func Open(o Options) *History {
-	h := &History{o: o, closing: make(chan struct{}), done: make(chan struct{})}
+	h := &History{o: o, closing: make(chan struct{}), done: make(chan struct{}), added: make(chan struct{}, 1)}
 	earlier, err := h.read()
 	if err != nil {
 		o.Log.Warn().Str("code", "event_history_unreadable").Err(err).Msg("cannot read the event history, so it starts empty")
@@ -62,6 +65,12 @@ func (h *History) OnLogLine(at time.Time, line []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.recorder.OnLogLine(at, line)
+	if h.recorder.added {
+		select {
+		case h.added <- struct{}{}:
+		default:
+		}
+	}
 }
 
 // Events returns the history, the oldest event first.
@@ -84,27 +93,31 @@ func (h *History) run() {
 	defer close(h.done)
 	ticks := time.NewTicker(observeInterval)
 	defer ticks.Stop()
-	failing := false
+	failing, written := false, time.Time{}
 	for last := false; !last; {
 		select {
 		case <-ticks.C:
+		case <-h.added:
 		case <-h.closing:
 			last = true
 		}
-		observation := h.o.Observe()
+		observation, idle := h.o.Observe(), time.Since(written)
 		h.mu.Lock()
-		h.recorder.Observe(time.Now(), observation)
-		changed := h.recorder.changed
-		h.recorder.changed = false
+		r := h.recorder
+		r.Observe(time.Now(), observation)
+		due := r.added && (last || idle >= minWriteInterval) || (r.counted || failing) && (last || idle >= countWriteInterval)
+		if due {
+			r.added, r.counted = false, false
+		}
 		h.mu.Unlock()
-		if !changed && !(failing && last) {
+		if !due {
 			continue
 		}
 		err := h.write(h.Events())
 		if err != nil && !failing {
 			h.o.Log.Warn().Str("code", "event_history_not_stored").Err(err).Msg("cannot store the event history; its latest events are lost at a restart")
 		}
-		failing = err != nil
+		failing, written = err != nil, time.Now()
 	}
 }
 

@@ -86,6 +86,9 @@ func explainHandover(election *Event, before []Event) {
 		if before[i].Code == codeStopped && before[i].Server == election.PreviousLeader {
 			cause = CauseLeaderStopped
 		}
+		if before[i].Code == "membership_changed" && removesVoter(before[i].Detail, election.PreviousLeader) {
+			cause = CauseLeaderRemoved
+		}
 		if cause != "" {
 			election.Cause = cause
 			election.Text = describe(*election)

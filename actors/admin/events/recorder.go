@@ -48,7 +48,8 @@ var intentByCode = map[string]Cause{"leadership_transfer_requested": CauseOperat
 type Recorder struct {
 	self    wire.ServerID
 	events  []Event // the oldest first
-	changed bool
+	added   bool    // an event was added since the driver has reset this field
+	counted bool    // likewise, a repetition was counted into an event
 
 	leader   wire.ServerID // the last leader under which this process has served; 0 if there was none
 	epoch    uint32
@@ -279,7 +280,7 @@ func (r *Recorder) addOrCount(e Event) {
 		return
 	}
 	last.Count = max(last.Count, 1) + max(e.Count, 1)
-	last.Text, r.changed = describe(*last), true
+	last.Text, r.counted = describe(*last), true
 }
 
 // hasRecoveredSince reports whether memory pressure has ended or begun after an event, so that counting a repetition
@@ -299,7 +300,7 @@ func (r *Recorder) add(e Event) {
 	}
 	e.Time, e.ReportedBy = e.Time.UTC().Truncate(time.Millisecond), []wire.ServerID{r.self}
 	e.Text = describe(e)
-	r.events, r.changed = append(r.events, e), true
+	r.events, r.added = append(r.events, e), true
 	sameKind := 0
 	for i := len(r.events) - 1; i >= 0; i-- {
 		if r.events[i].Kind != e.Kind {

@@ -48,7 +48,7 @@ func (g *gatherer) gather() []contribution {
 	if time.Since(g.at) < gatherTTL {
 		return g.last
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), gatherTimeout)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), gatherTimeout, errors.New("no answer within "+gatherTimeout.String()))
 	defer cancel()
 	ids := []wire.ServerID{g.ownID()}
 	for _, s := range g.o.Info.ActiveConfig().OtherServers() {
