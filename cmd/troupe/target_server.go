@@ -118,8 +118,8 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 // adminOf returns the admin API of a member.
 func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
-	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !(isLoopback(m.Host) && t.isLocal()) {
-		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on that machine, with its zoo.cfg", m.ID)
+	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !t.runsHere(m) {
+		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())
@@ -128,6 +128,21 @@ func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 		u.Path = t.cfg.Admin.CommandURL
 	}
 	return t.id.AdminClientAt(u.String())
+}
+
+// runsHere reports whether a member runs on this machine, so that its loopback admin port can be dialed.
+func (t *target) runsHere(m health.Member) bool {
+	if isLoopback(m.Host) {
+		return t.isLocal()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	its, _ := net.DefaultResolver.LookupIP(ctx, "ip", m.Host) // a host that does not resolve is not this machine
+	own, _ := net.InterfaceAddrs()                            // likewise without a list of addresses
+	return slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, is := a.(*net.IPNet)
+		return is && slices.ContainsFunc(its, network.IP.Equal)
+	})
 }
 
 // isLocal reports whether the target runs on this machine, so that loopback addresses it reports can be dialed.

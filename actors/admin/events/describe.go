@@ -21,7 +21,7 @@ var sentences = map[string]string{
 	codeServing:        "server %[1]d serves clients",
 
 	"membership_changed":            "the membership changed",
-	"cluster_version_raised":        "the upgrade was finalized, and the cluster version raised",
+	"cluster_version_raised":        "the cluster version was raised",
 	"leadership_transfer_requested": "an operator asked server %[1]d for a leadership transfer",
 	"step_down_requested":           "an operator asked server %[1]d to step down",
 	"sessions_expired":              "many sessions expired",

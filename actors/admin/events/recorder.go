@@ -34,7 +34,7 @@ var kindByCode = map[string]Kind{
 	"slow_fsync": Overload, "slow_request": Overload,
 	"import_finished": Upgrade, "takeover_handed_over": Upgrade,
 	"snapshot_received": Repair, "snapshot_restored": Repair, "restore_finished": Repair, "replica_restarting": Repair, "wal_tail_dropped": Repair,
-	"digest_mismatch": Repair, "log_diverged": Repair,
+	"disk_lost": Repair, "disk_stalled": Repair, "digest_mismatch": Repair, "log_diverged": Repair,
 }
 
 // repairTerms select further log codes as repairs, so that a new step of repair or fencing needs no entry here.

@@ -152,11 +152,11 @@ func (e *Ensemble) Replace(ctx context.Context, line string) (r Replacement, err
 		return r, e.awaitFollower(ctx, e.withClientPort(r.New))
 	}
 	r.New = successor
-	if _, remains := e.member(r.Old.ID); !remains {
-		return r, nil
-	}
 	if r.Old.Role == serverlist.Participant {
 		r.New.Role = serverlist.Participant
+	}
+	if _, remains := e.member(r.Old.ID); !remains && r.New.Role == successor.Role {
+		return r, nil
 	}
 	return r, e.put(ctx, r.New, r.Old.ID)
 }

@@ -92,10 +92,12 @@ function lag(server) {
 function drawServers(view, health) {
   const led = view.servers.some((server) => server.leads);
   const rows = view.servers.map((server) => {
-    const behind = lag(server);
     const notes = [server.this && say('here'), server.learner_type === 'observer' && say('observes')].filter(Boolean);
     const member = health.members.find((m) => m.id === server.id);
+    const diskProblem = member?.state.startsWith('disk_') && say(`state ${member.state}`);
+    const behind = diskProblem || lag(server);
     if (member?.version) notes.push(member.version);
+    if (diskProblem && server.leads) notes.push(element('span', { class: 'bad' }, diskProblem));
     const well = member ? member.state === 'serving' : behind === say('current');
     const state = server.leads || server.led ? element('span', { class: `lag ${server.leads ? 'leader' : ''}` }, say(server.leads ? 'leads' : 'led'))
       : element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind));

@@ -42,7 +42,9 @@ function reasonLines(reason) {
 // problems returns a line for each member that is not healthy or, without a leader, this server's reason.
 function problems(h) {
   if (h.leader_id < 0) return h.problems.flatMap((why) => reasonLines(translate(why)));
-  return h.members.filter((m) => m.state !== 'serving').map((m) => say(`member ${m.state}`, m.id, number(m.lag_ms / 1000)));
+  const members = h.members.filter((m) => m.state !== 'serving').map((m) => say(`member ${m.state}`, m.id, number(m.lag_ms / 1000)));
+  const lines = [...members, ...(h.non_members ?? []).map((id) => say('nonMember', id))];
+  return lines.length ? lines : h.problems.map(translate); // such as too few voters
 }
 
 // drawHealth draws the banner of the ensemble's page. h is null while this server does not answer.

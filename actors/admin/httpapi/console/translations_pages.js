@@ -4,6 +4,10 @@ import { eventWords } from './translations_events.js';
 export const pageWords = {
   en: {
     ...eventWords.en,
+    'member disk_damaged': 'Server {} has damaged files, and would not vote after a restart.', 'state disk_damaged': 'damaged files',
+    'member disk_lost': 'Server {} has lost its data files, and would not vote after a restart.', 'state disk_lost': 'data files lost',
+    'member disk_stalled': 'The disk of server {} does not complete writes.', 'state disk_stalled': 'disk stalled',
+    nonMember: 'Server {} follows the leader, but is not a member. Add it, or stop it.',
     serverNumber: 'server {}', disconnected: 'disconnected', maybeElsewhere: 'not connected to a server that answers',
     willExpire: 'Disconnected. The session expires unless its client reconnects in time.',
     traffic: 'Requests to the ensemble', fiveMinutes: '5 min', oneHour: '1 hour', worstLatency: 'Latency on the slowest server, ms',
@@ -21,6 +25,10 @@ export const pageWords = {
   },
   ko: {
     ...eventWords.ko,
+    'member disk_damaged': '{}번 서버의 파일이 손상되어, 재시작하면 투표할 수 없습니다.', 'state disk_damaged': '파일 손상',
+    'member disk_lost': '{}번 서버의 데이터 파일이 사라져, 재시작하면 투표할 수 없습니다.', 'state disk_lost': '데이터 파일 유실',
+    'member disk_stalled': '{}번 서버의 디스크가 쓰기를 완료하지 못하고 있습니다.', 'state disk_stalled': '디스크 멈춤',
+    nonMember: '{}번 서버가 리더를 따르고 있지만 멤버가 아닙니다. 추가하거나 중지하세요.',
     serverNumber: '{}번 서버', disconnected: '연결 끊김', maybeElsewhere: '응답하는 서버에 연결되어 있지 않음',
     willExpire: '연결이 끊겼습니다. 클라이언트가 제때 다시 연결하지 않으면 세션이 만료됩니다.',
     traffic: '앙상블 전체의 요청', fiveMinutes: '5분', oneHour: '1시간', worstLatency: '가장 느린 서버의 지연 시간(ms)',
