@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -27,7 +28,13 @@ func (s *commandService) reconfig(q *query, o *object) {
 	if !s.o.Info.Config.Reconfig {
 		request = request.ByOperator()
 	}
-	err = s.withSession(q.Request, q.caller.IDs, func(ctx context.Context, c *client.Conn) error {
+	ids := slices.Clone(q.caller.IDs)
+	if slices.Contains(ids, ownerID) { // the server's own user needs none of the schemes that clients must authenticate with
+		for _, scheme := range s.o.Info.Config.Secure.Login.Required {
+			ids = append(ids, wire.ID{Scheme: scheme, ID: ownerID.ID})
+		}
+	}
+	err = s.withSession(q.Request, ids, func(ctx context.Context, c *client.Conn) error {
 		_, _, err := c.Reconfig(ctx, request)
 		return err
 	})

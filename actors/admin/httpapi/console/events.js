@@ -44,11 +44,12 @@ export function eventRows(events) {
 // describe returns an event's sentence in the chosen language, and below it the server's own detail.
 function describe(e) {
   const word = `event ${e.code}`;
-  let text = say(word, e.server, e.code === 'sessions_expired' ? number(e.count) : e.epoch);
+  let text = say(word, e.server, e.code === 'sessions_expired' ? number(e.count) : e.epoch, e.detail);
+  const detail = e.detail && !text.includes(e.detail) && translate(e.detail);
   if (text === word) text = say(`event other ${e.kind}`, e.server);
   if (e.cause) text += ` ${say(`cause ${e.cause}`, e.previous_leader)}`;
   if (e.count > 1 && e.kind !== 'expiry') text += ` ${say('times', number(e.count))}`;
-  return [text, ...(e.detail ? [element('div', { class: 'note' }, stored(translate(e.detail)))] : [])];
+  return [text, ...(detail ? [element('div', { class: 'note' }, stored(detail))] : [])];
 }
 
 byID('events-more').addEventListener('click', () => {

@@ -18,9 +18,9 @@ export const pageWords = {
     znodeKind: 'Kind', 'znode persistent': 'persistent', 'znode ephemeral': 'ephemeral', 'znode container': 'container', 'znode ttl': 'TTL',
     exportSubtree: 'Export subtree', exportTooLarge: 'The subtree is too large for the console. Use the command troupe export.',
     whatHappened: 'What happened?', 'outage events': 'These events come from the servers that still answer.',
-    'outage sessions': 'No session expires during an outage. This page reloads when there is a leader.',
+    'outage sessions': 'Sessions cannot be listed without a leader. This page reloads when there is one.',
     'outage tree': 'Current znodes cannot be read without a leader. This page reloads when there is one.',
-    'outage load': 'No writes are served during an outage. This page reloads when there is a leader.',
+    'outage load': 'The load cannot be shown without a leader. This page reloads when there is one.',
     shown: '{} of {} sessions', holds: 'holds the lock',
   },
   ko: {
@@ -39,9 +39,9 @@ export const pageWords = {
     znodeKind: '종류', 'znode persistent': '영구', 'znode ephemeral': '임시', 'znode container': '컨테이너', 'znode ttl': 'TTL',
     exportSubtree: '하위 트리 내보내기', exportTooLarge: '하위 트리가 너무 커서 콘솔에서 내보낼 수 없습니다. troupe export 명령을 사용하세요.',
     whatHappened: '이벤트 기록 보기', 'outage events': '아직 응답하는 서버들의 이벤트입니다.',
-    'outage sessions': '서비스가 중단된 동안에는 세션이 만료되지 않습니다. 리더가 선출되면 이 페이지를 다시 불러옵니다.',
+    'outage sessions': '리더가 없으면 세션 목록을 표시할 수 없습니다. 리더가 선출되면 이 페이지를 다시 불러옵니다.',
     'outage tree': '리더가 없으면 최신 znode를 읽을 수 없습니다. 리더가 선출되면 이 페이지를 다시 불러옵니다.',
-    'outage load': '서비스가 중단된 동안에는 쓰기를 처리하지 않습니다. 리더가 선출되면 이 페이지를 다시 불러옵니다.',
+    'outage load': '리더가 없으면 부하를 표시할 수 없습니다. 리더가 선출되면 이 페이지를 다시 불러옵니다.',
     shown: '세션 {1}개 중 {0}개', holds: '잠금 보유',
   },
 };
