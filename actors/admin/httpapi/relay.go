@@ -114,8 +114,9 @@ func relayedRequest(q *query, url string) peermsg.AdminRequest {
 // console's logins and edits belong to the server that the browser talks to.
 func isRelayable(method, path string) bool {
 	if under(path, relayedCommandsPath) {
-		c := find(strings.TrimPrefix(path, relayedCommandsPath+"/"))
-		return c == nil || !c.isBulkTransfer()
+		name := strings.TrimPrefix(path, relayedCommandsPath+"/")
+		c := find(name)
+		return !strings.Contains(name, "/") && (c == nil || !c.isBulkTransfer()) // with admin.commandURL=/, a slash would lead to any route
 	}
 	return method == http.MethodGet && (under(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
 }
