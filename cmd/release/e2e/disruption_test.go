@@ -1,8 +1,13 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
+	"io"
+	"os"
+	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -55,7 +60,8 @@ func TestRollingUpdate_WaitsForAVoterThatIsDown(t *testing.T) {
 	n.verify(3)
 }
 
-// throttleAPI makes the API server answer every request of the servers' pods with 429, until the result is called.
+// throttleAPI makes the API server answer the servers' pods with 429, until the result is called. Their priority level
+// admits one request at a time, and a request with an unfinished body takes that seat.
 func (n *namespace) throttleAPI() (lift func()) {
 	n.apply(fmt.Sprintf(`
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -70,12 +76,42 @@ spec:
   priorityLevelConfiguration: {name: %[1]s}
   matchingPrecedence: 100
   rules:
-  - subjects: [{kind: ServiceAccount, serviceAccount: {namespace: %[1]s, name: zk}}]
+  - subjects: [{kind: ServiceAccount, serviceAccount: {namespace: %[1]s, name: zk}}, {kind: User, user: {name: %[1]s}}]
     resourceRules: [{verbs: ["*"], apiGroups: ["*"], resources: ["*"], namespaces: ["*"]}]
 `, n.name))
-	lift = func() { n.kubectl("delete", "flowschema,prioritylevelconfiguration", n.name, "--ignore-not-found") }
-	n.Cleanup(lift)
+	n.kubectl("create", "role", "seat", "--verb=create", "--resource=configmaps")
+	n.kubectl("create", "rolebinding", "seat", "--role=seat", "--user="+n.name)
 	n.awaitOutput("Found", "get", "flowschema", n.name, "-o", "jsonpath={.status.conditions[0].reason}")
+	ctx, cancel := context.WithCancel(n.Context())
+	var holder sync.WaitGroup
+	holder.Go(func() {
+		for ctx.Err() == nil {
+			cmd := exec.CommandContext(ctx, "kubectl", "--kubeconfig", os.Getenv("TROUPE_KUBECONFIG"), "--as", n.name,
+				"create", "--raw", "/api/v1/namespaces/"+n.name+"/configmaps", "-f", "-")
+			body, err := cmd.StdinPipe()
+			if err == nil {
+				_, err = io.WriteString(body, "{"+strings.Repeat(" ", 1<<15))
+			}
+			if err != nil {
+				n.Error(err)
+				return
+			}
+			_ = cmd.Run() // it fails when the API server times the request out
+		}
+	})
+	lift = func() {
+		cancel()
+		holder.Wait()
+		n.kubectl("delete", "flowschema,prioritylevelconfiguration", n.name, "--ignore-not-found")
+	}
+	n.Cleanup(lift)
+	n.eventually(func() error {
+		_, err := n.try(nil, "kubectl", "--as=system:serviceaccount:"+n.name+":zk", "get", "--raw", "/api/v1/namespaces/"+n.name+"/pods/zk-0")
+		if err == nil || !strings.Contains(err.Error(), "TooManyRequests") {
+			return fmt.Errorf("the API still serves the pods (%v)", err)
+		}
+		return nil
+	})
 	return lift
 }
 

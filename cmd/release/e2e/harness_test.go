@@ -31,8 +31,8 @@ var (
 	strict        = flag.Bool("strict", false, "fail a test that lacks a prerequisite, instead of skipping it")
 )
 
-// timeout is long, since the machine may be busy. No test asserts on timing.
-const timeout = 6 * time.Minute
+// timeout limits one step. It is long, since the machine may be busy. No test asserts on timing.
+const timeout = 10 * time.Minute
 
 // namespace is a test's own Kubernetes namespace, with the Pod Security level "restricted". The Helm release in it is
 // called zk.

@@ -69,9 +69,9 @@ func TestPlatform_HooksAndTestsRunUnderRestrictedUserIDs(t *testing.T) {
 		"podSecurityContext: {enabled: false}",
 		"podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}",
 		"podSpec: {securityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}}",
-		"global: {compatibility: {openshift: {adaptSecurityContext: auto}}}",
+		"global: {compatibility: {openshift: {adaptSecurityContext: force}}}",
 	} {
-		manifests := n.must(n.render(values, "--dry-run=server", "--api-versions=security.openshift.io/v1"))
+		manifests := n.must(n.render(values, "--dry-run=server"))
 		if found := regexp.MustCompile(`(runAsUser|runAsGroup|fsGroup):`).FindString(manifests); found != "" {
 			t.Errorf("%s: the manifests have %s", values, found)
 		}
