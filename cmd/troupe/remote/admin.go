@@ -44,8 +44,7 @@ type AdminClient struct {
 }
 
 func (id *Identity) newAdminClient(root, commands string, verified bool, transport http.RoundTripper) *AdminClient {
-	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // a redirect would carry the credentials elsewhere
-	return &AdminClient{id: id, root: root, commands: commands, verified: verified, client: &http.Client{Transport: transport, CheckRedirect: noRedirects}}
+	return &AdminClient{id: id, root: root, commands: commands, verified: verified, client: &http.Client{Transport: transport}}
 }
 
 // LocalAdminClient connects to the server of a configuration through its local socket. The server's user and root need no credentials.
@@ -77,15 +76,6 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	return id.newAdminClient(u.Scheme+"://"+u.Host, cmp.Or(strings.TrimRight(u.Path, "/"), defaultCommandsPath), u.Scheme == "https", tcpTransport(settings)), nil
 }
 
-// AdminClientWithTLS returns a client of the admin server at host:port that uses the given TLS settings instead of the
-// identity's, or plain HTTP if they are nil. commandURL is the server's admin.commandURL.
-func (id *Identity) AdminClientWithTLS(hostPort, commandURL string, settings *tls.Config) *AdminClient {
-	if settings == nil {
-		return id.newAdminClient("http://"+hostPort, commandURL, false, tcpTransport(nil))
-	}
-	return id.newAdminClient("https://"+hostPort, commandURL, true, tcpTransport(settings))
-}
-
 func tcpTransport(settings *tls.Config) *http.Transport {
 	return &http.Transport{TLSClientConfig: settings, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
 }
@@ -107,27 +97,32 @@ func (a *AdminClient) URL(path string) string { return a.root + a.prefix + path 
 // CommandPath returns the path of a command, which may have a query.
 func (a *AdminClient) CommandPath(command string) string { return a.commands + "/" + command }
 
-// Do sends a request with the given Authorization header, which may be "", and returns the response whatever its
-// status is. The caller closes its body. Most callers use Command or Fetch.
-func (a *AdminClient) Do(ctx context.Context, method, path, authorization string) (*http.Response, error) {
-	return a.do(ctx, method, path, func() (string, error) { return authorization, nil })
-}
-
 // do calls authorization for each attempt, because a Kerberos ticket can be presented only once.
 func (a *AdminClient) do(ctx context.Context, method, path string, authorization func() (string, error)) (*http.Response, error) {
-	for attempt := 1; ; attempt++ {
+	return Send(ctx, a.client.Transport, func() (*http.Request, error) {
 		q, err := http.NewRequestWithContext(ctx, method, a.URL(path), nil)
 		if err != nil {
 			return nil, err
 		}
 		header, err := authorization()
-		if err != nil {
-			return nil, err
-		}
 		if header != "" {
 			q.Header.Set("Authorization", header)
 		}
-		r, err := a.client.Do(q)
+		return q, err
+	})
+}
+
+// Send is the one way in which a command sends a request to an admin server. It follows no redirect, which would carry
+// the credentials elsewhere, and honours Retry-After. newRequest is called for each attempt. Only a backup, which has
+// further ways to connect and authenticate, calls Send directly.
+func Send(ctx context.Context, transport http.RoundTripper, newRequest func() (*http.Request, error)) (*http.Response, error) {
+	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	for attempt := 1; ; attempt++ {
+		q, err := newRequest()
+		if err != nil {
+			return nil, err
+		}
+		r, err := client.Do(q)
 		if err != nil {
 			return nil, Errorf(Unreachable, "the admin server does not answer: %w", err)
 		}
@@ -157,7 +152,7 @@ func retryDelay(ctx context.Context, r *http.Response) (delay time.Duration, ret
 // GetUnauthenticated requests a path that needs no authentication, such as /health, and returns the body whatever the
 // server's status is. A relayed request that did not reach the member is an error.
 func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (status int, body []byte, err error) {
-	r, err := a.Do(ctx, http.MethodGet, path, "")
+	r, err := a.do(ctx, http.MethodGet, path, func() (string, error) { return "", nil })
 	if err != nil {
 		return 0, nil, err
 	}
