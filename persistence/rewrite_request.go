@@ -47,7 +47,8 @@ func (r *RewriteRequest) Withdraw() error { return os.RemoveAll(r.path()) }
 // TakeRewriteRequest returns an ErrDamaged, once, if RequestRewrite was called, and otherwise nil.
 func TakeRewriteRequest(dataDir string) error {
 	dir := dataDirsOf(dataDir, "", nil).data
-	if os.Remove(filepath.Join(dir, rewriteRequestFile)) != nil {
+	path := filepath.Join(dir, rewriteRequestFile)
+	if there, _ := exists(path); !there || os.Remove(path) != nil {
 		return nil
 	}
 	return diskerr.NewDamageError(dir, diskerr.Corruptf("'troupe repair' has found damaged or missing files"))

@@ -143,25 +143,38 @@ func (s *Store) Scrub(pace func(bytes int) error) error {
 
 // CheckPresence checks that the data directories and the end of the log still exist, and updates the Condition.
 func (s *Store) CheckPresence() {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if !s.watched.Load() || s.isInterrupted() {
-		return
-	}
 	p := s.active.Load()
 	lost := s.checkRoots()
+	var damage error
+	for _, dir := range []string{p.snapshot.Dir(), p.log.Dir()} {
+		if _, err := os.Stat(filepath.Join(dir, "CURRENT")); errors.Is(err, fs.ErrNotExist) {
+			damage = diskerr.NewDamageError(dir, diskerr.Corruptf("file CURRENT is missing"))
+		}
+	}
+	s.writing.Lock() // taken only now, so that a hung dataDir does not hold up a log on another disk
+	defer s.writing.Unlock()
+	if !s.watched.Load() || s.isInterrupted() || s.active.Load() != p {
+		return
+	}
 	if lost == nil {
 		lost = s.checkJournal(p.log)
 	}
 	s.setLost(lost)
-	if lost != nil {
-		return
+	if lost == nil {
+		s.ReportDamage(damage)
 	}
-	for _, dir := range []string{p.snapshot.Dir(), p.log.Dir()} {
-		if _, err := os.Stat(filepath.Join(dir, "CURRENT")); errors.Is(err, fs.ErrNotExist) {
-			s.ReportDamage(diskerr.NewDamageError(dir, diskerr.Corruptf("file CURRENT is missing")))
+}
+
+// SuspectFile returns the path of a file that is missing or too short, or "". It reads no file. A compaction can cause
+// the same result, so only a scrub can tell whether the file is damaged.
+func (s *Store) SuspectFile() string {
+	p := s.active.Load()
+	for _, t := range append(p.log.ScrubTargets(), p.snapshot.ScrubTarget()) {
+		if path := t.SuspectFile(); path != "" {
+			return path
 		}
 	}
+	return ""
 }
 
 // fileIdentity tells a file from another one that takes its name.

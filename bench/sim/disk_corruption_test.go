@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"fmt"
+	"os"
+	"testing"
+)
 
 func TestSim_DamagedMinorityRepairsItself(t *testing.T) {
 	for seed := range number(t, "TROUPE_SIM_DISKS", 16) {
@@ -23,11 +27,17 @@ func TestSim_PairsOfDiskFaultsLoseNothingRecoverable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			reached := 0
 			for seed := range number(t, "TROUPE_SIM_DISKS", 6) {
-				r, err := Run(Options{Seed: uint64(seed), Scenario: c.scenario})
-				if err != nil {
-					t.Errorf("seed %d: %v", seed, err)
-				}
-				reached += c.reached(r)
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					o := Options{Seed: uint64(seed), Scenario: c.scenario}
+					if os.Getenv("TROUPE_SIM_TRACE") != "" {
+						o.Trace = func(line string) { fmt.Println(line) }
+					}
+					r, err := Run(o)
+					if err != nil {
+						t.Error(err)
+					}
+					reached += c.reached(r)
+				})
 			}
 			if reached == 0 {
 				t.Error("no run has reached the situation under test")

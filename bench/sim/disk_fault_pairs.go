@@ -100,9 +100,6 @@ func (w *world) planDamagedMajority() {
 			n.damageWhileStopped()
 		}
 		w.resetChecksTo(order...) // all that any server can still read must survive
-		for _, n := range order {
-			n.diverged = true
-		}
 		w.bootSoon(order...)
 	})
 	w.at(at+2*time.Second, w.followRepairAdvice)

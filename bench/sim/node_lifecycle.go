@@ -47,7 +47,8 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v", p.LogPosition(), f.Ineligible)
 	n.elections = f.ElectionID
-	n.elect(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible, HasServed: f.HasServed})
+	n.elect(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
+		HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements lifecycle.Host.

@@ -22,7 +22,7 @@ var systemZnodes = znode.New().Counts().Nodes
 // options returns the settings of the server's state machine.
 func (n *node) options() lifecycle.Options {
 	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.PlantedBug.compareLineage}
-	o.JoinOnly = n.disk.emptied && !n.trusted
+	o.WasEmptied = n.disk.emptied && !n.trusted
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}

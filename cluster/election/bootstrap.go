@@ -19,6 +19,7 @@ const maxWaitPeriods = 10
 // bootstrapState is the elector's state while no reachable voter has data, so that the ensemble may have to bootstrap.
 type bootstrapState struct {
 	served            bool                              // this server has served clients since its process started
+	wasEmptied        bool                              // a repair has discarded this server's data
 	probed            map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
 	waitTimerID       uint64                            // id of the running timer for absent voters; 0 if there is none
 	periodsElapsed    int                               // waiting periods that have elapsed since a quorum became reachable
@@ -69,6 +70,9 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 func (e *Elector) wouldIgnoreData(candidate peermsg.LogPosition) bool {
 	if !e.bootstraps(candidate) {
 		return false
+	}
+	if e.wasEmptied && !hasBootstrapped(candidate) {
+		return true
 	}
 	return slices.ContainsFunc(e.config.AllServers(), func(id wire.ServerID) bool {
 		o, n := e.probed[id], e.peers[id]

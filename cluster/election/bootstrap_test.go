@@ -202,3 +202,18 @@ func TestBootstrap_WaitsIfObserverHasData(t *testing.T) {
 		}
 	}
 }
+
+func TestBootstrap_EmptiedServerVotesOnlyForData(t *testing.T) {
+	for name, c := range map[string]struct {
+		candidate peermsg.LogPosition
+		want      wire.ServerID
+	}{"an empty candidate": {nothing, wire.Nobody}, "a candidate with data": {has(1, 5), 3}} {
+		e := New(2, three)
+		e.Step(StartElection{Config: three, LogPosition: nothing, WasEmptied: true}, nil)
+		e.Step(PeerConnected{3}, nil)
+		e.Step(Received{3, looking(3, c.candidate)}, nil)
+		if got := e.best(); got != c.want {
+			t.Errorf("%s: the emptied server votes for %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -33,11 +33,12 @@ type (
 	//
 	// An Ineligible server must not become leader. UnverifiedImport means that the tree comes from a backup or another
 	// implementation; the server then defers to any reachable candidate that has all its records and has served
-	// clients. HasServed means that this process has already served clients under some leader.
+	// clients. HasServed means that this process has already served clients under some leader. WasEmptied means that a
+	// repair has discarded this server's data, so the server knows that the ensemble exists.
 	StartElection struct {
-		LogPosition                             peermsg.LogPosition
-		Config                                  quorum.Config
-		Ineligible, UnverifiedImport, HasServed bool
+		LogPosition                                         peermsg.LogPosition
+		Config                                              quorum.Config
+		Ineligible, UnverifiedImport, HasServed, WasEmptied bool
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
@@ -159,6 +160,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.mine.LogPosition = ev.LogPosition
 		e.mine.State, e.mine.Leader, e.ineligible, e.unverified = peermsg.Looking, wire.Nobody, ev.Ineligible, ev.UnverifiedImport
 		e.finalizeStarted, e.finalizeExpired, e.served = false, false, ev.HasServed
+		e.wasEmptied = ev.WasEmptied
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:

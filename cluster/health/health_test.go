@@ -136,3 +136,40 @@ func TestCanStopSelf_AllowsNonMember(t *testing.T) {
 		t.Error("CanStop of an unknown id = nil, want an error")
 	}
 }
+
+func TestAssess_CountsOnlyVotersThatCouldRestart(t *testing.T) {
+	type faults = []peermsg.ServerDiskFault
+	for name, c := range map[string]struct {
+		own     peermsg.DiskFault
+		others  faults
+		status  Status
+		healthy int
+		safe    []wire.ServerID
+	}{
+		"one damaged follower":  {others: faults{{Server: 2, Fault: peermsg.DiskDamaged}}, status: Degraded, healthy: 2, safe: []wire.ServerID{2}},
+		"a hung leader":         {own: peermsg.DiskStalled, status: Degraded, healthy: 2, safe: []wire.ServerID{1}},
+		"two damaged servers":   {own: peermsg.DiskDamaged, others: faults{{Server: 2, Fault: peermsg.DiskDamaged}}, status: Degraded, healthy: 1},
+		"two lost directories":  {others: faults{{Server: 2, Fault: peermsg.DiskLost}, {Server: 3, Fault: peermsg.DiskLost}}, status: Unavailable, healthy: 1},
+		"a later release's own": {others: faults{{Server: 3, Fault: 200}}, status: Degraded, healthy: 2, safe: []wire.ServerID{3}},
+	} {
+		r := Assess(with(view(3, 0, 2, 3), func(v *View) { v.OwnDiskFault, v.DiskFaults = c.own, c.others }))
+		var safe []wire.ServerID
+		for _, m := range r.Members {
+			if r.CanStop(m.ID) == nil {
+				safe = append(safe, m.ID)
+			}
+		}
+		if r.Status != c.status || r.HealthyVoters != c.healthy || !slices.Equal(safe, c.safe) {
+			t.Errorf("%s: %s, %d healthy voters, safe to stop %v; want %s, %d and %v", name, r.Status, r.HealthyVoters, safe, c.status, c.healthy, c.safe)
+		}
+	}
+}
+
+func TestAssess_ShowsAServerThatWasNeverAdded(t *testing.T) {
+	for _, self := range []wire.ServerID{1, 4} {
+		r := Assess(with(view(3, 0, 2, 3, 4), func(v *View) { v.Self = self }))
+		if r.Status != Degraded || !slices.Equal(r.NonMembers, []wire.ServerID{4}) || r.HealthyVoters != 3 {
+			t.Errorf("asked at server %d: %s, non-members %v, %d healthy voters; want degraded, [4] and 3", self, r.Status, r.NonMembers, r.HealthyVoters)
+		}
+	}
+}

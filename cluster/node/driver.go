@@ -70,6 +70,7 @@ type (
 		Disk       zab.DiskState
 		Ineligible bool // this server must not lead
 		HasServed  bool // the server has served clients since its process started
+		WasEmptied bool // the server must not vote for a bootstrap: see Options.WasEmptied
 	}
 	// ReloadDiskState gives the elector this server's new log position, after its epochs were reset during an election.
 	ReloadDiskState struct{ Disk zab.DiskState }

@@ -22,6 +22,7 @@ type Options struct {
 	Reconfig      bool          // the configuration may change at run time
 	SelfManaged   bool          // members are found by discovery
 	JoinOnly      bool          // the server must not lead while it is empty
+	WasEmptied    bool          // a repair has discarded the server's data, so it neither leads nor votes for a bootstrap
 	// CompareLineage replaces the function of that name, so that the simulator can plant bugs. It is nil otherwise.
 	CompareLineage func(self, peer peermsg.SplitBrainInfo) LineageVerdict
 }
@@ -112,11 +113,14 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 		m.superseded = nil
 	}
 	ineligible := m.needSnapshot || m.yielding || m.listening || m.superseded != nil || m.joinsOnly()
-	return append(out, StartElection{ElectionID: m.elections, Disk: m.disk, Ineligible: ineligible, HasServed: m.served})
+	return append(out, StartElection{ElectionID: m.elections, Disk: m.disk, Ineligible: ineligible, HasServed: m.served,
+		WasEmptied: m.o.WasEmptied && m.joinsOnly()})
 }
 
 // joinsOnly reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
-func (m *Machine) joinsOnly() bool { return m.o.JoinOnly && m.disk.LastZxid == 0 && !m.disk.LogIntact }
+func (m *Machine) joinsOnly() bool {
+	return (m.o.JoinOnly || m.o.WasEmptied) && m.disk.LastZxid == 0 && !m.disk.LogIntact
+}
 
 // unverified reports whether this server's standalone data may differ from the leader's even at equal zxids. That is
 // possible because all standalone servers number their writes from zxid 1.

@@ -102,7 +102,7 @@ func newCheck() *cobra.Command {
 			case r.unbindable:
 				fmt.Fprintln(r.out, "A server would not start on this machine as this user, because it cannot listen at its address. Nothing else prevents a start.")
 			case r.Outcome == wouldRepair:
-				fmt.Fprintln(r.out, "A server would wait for a healthy quorum, quarantine the damaged files, and copy the data from its peers before it serves.")
+				fmt.Fprintln(r.out, "A server would repair itself before it serves: from its own files if every write can be read, or else from a healthy quorum.")
 			default:
 				fmt.Fprintln(r.out, "A server would start with it.")
 			}

@@ -112,6 +112,8 @@ func repairData(ctx context.Context, cfg *config.Config, request rules.Request, 
 const (
 	// rewriteAcceptTimeout is how long a running server may take to notice the request for a rewrite.
 	rewriteAcceptTimeout = 10 * time.Second
+	// electionTimeout is how long the command waits for intact peers to serve.
+	electionTimeout = 20 * time.Second
 	// rewriteTimeout is how long the command waits for the rewrite.
 	rewriteTimeout = 10 * time.Minute
 )
@@ -150,6 +152,9 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		defer peers.Resolver().Close()
 	}
 	decision := d.Decide(ctx, peers, request)
+	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && pause(ctx); {
+		decision = d.Decide(ctx, peers, request)
+	}
 	if err := printSurvey(out, decision.Survey); err != nil {
 		return err
 	}

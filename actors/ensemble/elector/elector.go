@@ -37,6 +37,7 @@ type (
 		Ineligible       bool // this server must not lead
 		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
 		HasServed        bool // this server has served clients since its process began
+		WasEmptied       bool // a repair has discarded this server's data
 	}
 	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
 	PeerProbeResult struct{ election.PeerProbeResult }
@@ -93,7 +94,7 @@ func (e *Elector) Receive(c actor.Context) {
 	case *StartElection:
 		e.electionID = m.ElectionID
 		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
-			HasServed: m.HasServed})
+			HasServed: m.HasServed, WasEmptied: m.WasEmptied})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:

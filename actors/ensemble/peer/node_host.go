@@ -56,7 +56,7 @@ func (h host) ResetEpochs() { h.c.Send(h.o.Log, &txlog.ResetEpochs{}) }
 func (h host) StartElection(f node.StartElection) {
 	h.position.Load(f.Disk)
 	h.c.Send(h.elector, &elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
-		UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed})
+		UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements node.Host.

@@ -15,13 +15,25 @@ const (
 	scrubStep = 64 << 10
 	// firstScrubDelay is the time from a start to the first scrub.
 	firstScrubDelay = time.Minute
+	// sizeCheckInterval is how often the files' sizes are checked between scrubs.
+	sizeCheckInterval = 2 * time.Second
 )
 
-// scrub periodically verifies the checksums of the files, until ctx ends. The store keeps the result.
+// scrub periodically verifies the checksums of the files, until ctx ends, and at once if a file stays missing or too
+// short. The store keeps the result.
 func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 	interval := r.Config.ScrubInterval
-	for wait := min(interval, firstScrubDelay); interval > 0 && sleep(ctx, wait) == nil; wait = interval {
+	due := time.Now().Add(min(interval, firstScrubDelay))
+	var suspect, scrubbedFor string
+	for interval > 0 && sleep(ctx, min(interval, sizeCheckInterval)) == nil {
 		if store.Condition().Lost != nil {
+			continue
+		}
+		previous := suspect
+		suspect = store.SuspectFile()
+		if suspect != "" && suspect == previous && suspect != scrubbedFor {
+			scrubbedFor = suspect
+		} else if time.Now().Before(due) {
 			continue
 		}
 		switch err := store.Scrub(r.pacer(ctx)); {
@@ -34,6 +46,7 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 		default:
 			r.Log.Warn().Str("code", "scrub_failed").Err(err).Msg("the scrub could not read the data files")
 		}
+		due = time.Now().Add(interval)
 	}
 }
 

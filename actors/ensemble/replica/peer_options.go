@@ -91,7 +91,7 @@ func (r *Replica) nodeOptions() node.Options {
 	}
 	return node.Options{
 		ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
-		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower || r.disk.Log().WasEmptied() && !cfg.TrustEmpty,
+		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower, WasEmptied: r.disk.Log().WasEmptied() && !cfg.TrustEmpty,
 	}
 }
 

@@ -183,7 +183,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	if p.OK {
 		c.wantAllWrites(s)
 		if p.Damage != "" {
-			c.awaitStatus(s, "scrub has found")
+			c.awaitRepairs(s, 1)
 		}
 		return
 	}
@@ -216,29 +216,27 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 	switch {
 	case victim == "one of two copies": // only one other server has the latest writes, and it is down
 		c.start(order[0], order[2])
-		if len(waiting) > 0 {
-			c.awaitStatus(order[0], "disk_damaged")
-		} else if predicted[order[0]].Damage == "" {
+		if len(waiting) > 0 && c.awaitsPeers(order[0]) {
+			if c.serves(order[2]) {
+				c.Fatal("the ensemble serves without its last intact copy")
+			}
+		} else if predicted[order[0]].Damage == "" || len(waiting) > 0 {
 			c.wantAllWrites(order[0], order[2])
-		}
-		if len(waiting) > 0 && (c.serves(order[2]) || c.repairs(order[0]) > 0) {
-			c.Fatal("the ensemble serves without its last intact copy")
 		}
 		c.start(order[1])
 	case len(waiting) == 2:
 		c.start(order...)
-		c.awaitStatus(waiting[0], "disk_damaged")
-		c.awaitStatus(waiting[1], "disk_damaged")
-		if out, err := c.troupe("repair", "--accept-data-loss", configOf(waiting[0])); err != nil {
-			c.Fatalf("troupe repair: %v: %s", err, out)
+		if c.awaitsPeers(waiting[0]) && c.awaitsPeers(waiting[1]) {
+			c.awaitStatus(waiting[0], "is intact up to")
+			c.repairByHand(waiting[0], "--accept-data-loss")
+			delete(predicted, waiting[0])
 		}
-		delete(predicted, waiting[0])
 	default:
 		c.start(order...)
 	}
 	for s, p := range predicted {
-		if p.Outcome == "repair" || p.Damage != "" && victim != "two servers" { // the scrub finds damage in data that startup does not read
-			wait.Within(c.T, timeout, "the server has repaired itself", func() bool { return c.repairs(s) > 0 || !s.Running() })
+		if p.Damage != "" { // the scrub finds damage in data that startup does not read
+			c.awaitRepairs(s, 1)
 		}
 	}
 	c.wantAllWrites(order...)
@@ -247,4 +245,12 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 			c.Errorf("%s has repaired itself %d times, but troupe check predicted %+v", s.Dir, n, predicted[s])
 		}
 	}
+}
+
+// awaitsPeers reports whether a damaged server waits for a quorum, rather than rebuilding its data from its own files.
+func (c *cluster) awaitsPeers(s *servers.Server) bool {
+	wait.Within(c.T, timeout, "the server waits, or has repaired itself", func() bool {
+		return c.repairs(s) > 0 || strings.Contains(c.logOf(s), `"code":"disk_repair_waiting"`)
+	})
+	return c.repairs(s) == 0
 }

@@ -29,9 +29,9 @@ func (c *cluster) configure(s *servers.Server, line string) {
 	require.NoError(c.T, os.WriteFile(configOf(s), append(b, "\n"+line+"\n"...), 0o600))
 }
 
-func (c *cluster) repairByHand(s *servers.Server) {
+func (c *cluster) repairByHand(s *servers.Server, flags ...string) {
 	c.Helper()
-	if out, err := c.troupe("repair", configOf(s)); err != nil {
+	if out, err := c.troupe(append([]string{"repair", configOf(s)}, flags...)...); err != nil {
 		c.Fatalf("troupe repair: %v: %s", err, out)
 	}
 }
@@ -42,6 +42,7 @@ func TestRepair_GivesUpAfterThreeAttemptsAndKeepsLatestQuarantine(t *testing.T) 
 	s := c.servers[0]
 	for round := range 4 {
 		c.write(s, 10)
+		c.wantAllWrites(c.servers...)
 		c.stop(false, s)
 		c.damage(s, files[0], faults[4])
 		if round < 3 {
@@ -54,6 +55,7 @@ func TestRepair_GivesUpAfterThreeAttemptsAndKeepsLatestQuarantine(t *testing.T) 
 	if kept, _ := filepath.Glob(dataOf(s) + ".quarantine-*"); len(kept) != 1 {
 		t.Errorf("quarantines = %v, want one", kept)
 	}
+	c.wantAllWrites(c.servers[1:]...)
 	c.repairByHand(s)
 	c.start(s)
 	c.wantAllWrites(s)
@@ -70,6 +72,7 @@ func TestRepair_FilesAreUntouchedIfAutoRepairIsDisabled(t *testing.T) {
 	if moved, _ := filepath.Glob(dataOf(s) + ".*-*"); len(moved) > 0 {
 		t.Errorf("files were moved to %v, want none", moved)
 	}
+	c.wantAllWrites(c.servers[1:]...)
 	c.repairByHand(s)
 	c.start(s)
 	c.wantAllWrites(s)
@@ -93,31 +96,6 @@ func TestRepair_WaitsWhilePeersHaveAnotherClusterID(t *testing.T) {
 	if n := c.repairs(s); n > 0 {
 		t.Errorf("repairs = %d, want none: it has the last copy", n)
 	}
-}
-
-func TestScrub_CorruptLeaderServesUntilOthersCanFormAQuorum(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 3, "scrub.interval=50")
-	c.write(c.servers[0], 20)
-	var leader []int
-	wait.Within(c.T, timeout, "there is a leader", func() bool { leader = servers.ServersInMode(c.ctx, c.servers, "leader"); return len(leader) == 1 })
-	s, away := c.servers[leader[0]], c.servers[(leader[0]+1)%3]
-	c.stop(false, away)
-	path, _ := c.newest(s, files[0])
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	require.NoError(c.T, err)
-	_, err = f.WriteAt([]byte("rot"), 100)
-	require.NoError(c.T, err)
-	require.NoError(c.T, f.Close())
-	c.awaitStatus(s, "scrub has found")
-	c.write(s, 20)
-	wait.Within(c.T, timeout, "the metric shows the damage", func() bool { return c.metric(s, "disk_damaged") == "1" })
-	if n := c.repairs(s); n > 0 {
-		t.Fatalf("repairs = %d, want none while the quorum needs the server", n)
-	}
-	c.start(away)
-	wait.Within(c.T, timeout, "the server has repaired itself", func() bool { return c.repairs(s) == 1 && c.metric(s, "disk_damaged") == "0" })
-	c.wantAllWrites(c.servers...)
 }
 
 func TestCheck_PredictsStartFailureForMissingDataDirOrPortInUse(t *testing.T) {

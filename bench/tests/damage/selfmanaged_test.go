@@ -16,7 +16,7 @@ import (
 )
 
 // newSelfManaged starts three servers that find each other by ensemble.servers.
-func newSelfManaged(t *testing.T) *cluster {
+func newSelfManaged(t *testing.T, config ...string) *cluster {
 	c := &cluster{T: t, binary: servertest.TroupeBinary(t)}
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(t.Context(), timeout)
@@ -28,8 +28,8 @@ func newSelfManaged(t *testing.T) *cluster {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
 	}
 	for _, own := range addresses {
-		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), WaitOnlyForPort: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
-			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}})
+		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), WaitOnlyForPort: true, Config: append([]string{"tickTime=200", "maxSessionTimeout=60000",
+			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}, config...)})
 		require.NoError(c.T, err)
 		c.adopt(s)
 	}

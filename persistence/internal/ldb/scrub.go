@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/syndtr/goleveldb/leveldb/opt"
@@ -197,4 +198,23 @@ func (d *Disk) JournalPath(dir string) string {
 		return ""
 	}
 	return filepath.Join(dir, d.journal.fd.String())
+}
+
+// SuspectFile returns the path of a file that is missing, or shorter than what was written to it, or "".
+func (t *ScrubTarget) SuspectFile() string {
+	sizes := map[string]int64{"CURRENT": 1}
+	for fd, size := range t.sizes {
+		if fd == t.journal.fd {
+			sizes[fd.String()] = t.journal.size
+		} else if fd.Type == storage.TypeTable || fd.Type == storage.TypeManifest {
+			sizes[fd.String()] = size
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+		path := filepath.Join(t.Dir, name)
+		if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() < sizes[name] {
+			return path
+		}
+	}
+	return ""
 }

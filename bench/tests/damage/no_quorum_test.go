@@ -1,0 +1,87 @@
+package damage
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
+)
+
+// truncateLog cuts a stopped server's log off at the record that creates a znode.
+func (c *cluster) truncateLog(s *servers.Server, znode int) {
+	c.Helper()
+	path, content := c.newest(s, files[0])
+	at := bytes.Index(content, []byte(value(znode)))
+	if at < 0 {
+		c.Fatalf("%s does not have znode %d", path, znode)
+	}
+	require.NoError(c.T, os.Truncate(path, int64(at)))
+}
+
+func TestRepair_WithoutQuorumKeepsTheMostThatAnyServerCanRecover(t *testing.T) {
+	for name, begin := range map[string]func(*testing.T) *cluster{
+		"static":       func(t *testing.T) *cluster { return newCluster(t, 3, "snapCount=100000") },
+		"self-managed": func(t *testing.T) *cluster { return newSelfManaged(t) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.SkipUnlessLong(t)
+			t.Parallel()
+			c := begin(t)
+			c.write(c.servers[0], 100)
+			c.wantAllWrites(c.servers...)
+			c.stop(true, c.servers...)
+			worst, middle, best := c.servers[0], c.servers[1], c.servers[2]
+			for s, znode := range map[*servers.Server]int{worst: 30, middle: 60, best: 90} {
+				c.truncateLog(s, znode)
+				c.wantRepairRefused(s, "unreachable")
+			}
+			c.start(c.servers...)
+			for _, s := range c.servers {
+				c.awaitStatus(s, "); run 'troupe repair --accept-data-loss")
+			}
+			c.wantRepairRefused(best, "(best)")
+			c.wantRepairRefused(worst, "can recover the most", "--accept-data-loss")
+			c.wantRepairRefused(middle, "can recover the most", "--accept-data-loss")
+			c.repairByHand(best, "--accept-data-loss")
+			c.repairByHand(middle, "--accept-data-loss")
+			c.awaitStatus(worst, "the quorum lacks")
+			c.repairByHand(worst, "--accept-data-loss")
+			for _, s := range c.servers {
+				if n := c.missing(s); n != 10 {
+					t.Errorf("%s lacks %d writes, want the 10 that no server could read", s.Dir, n)
+				}
+			}
+		})
+	}
+}
+
+// wantRepairRefused runs 'troupe repair', which must fail with the given text and leave the files in place.
+func (c *cluster) wantRepairRefused(s *servers.Server, text string, flags ...string) {
+	c.Helper()
+	out, err := c.troupe(append([]string{"repair", configOf(s)}, flags...)...)
+	moved, _ := filepath.Glob(dataOf(s) + ".*-*") // Glob fails only for a malformed pattern
+	if err == nil || !strings.Contains(out, text) || len(moved) > 0 {
+		c.Fatalf("troupe repair %v: %v, kept %v, output:\n%s\nwant a refusal with %q", flags, err, moved, out, text)
+	}
+}
+
+func TestStart_RefusesAnotherServersSnapshot(t *testing.T) {
+	t.Parallel()
+	own, other := newCluster(t, 1, "dataLogDir="+t.TempDir()), newCluster(t, 1, "dataLogDir="+t.TempDir())
+	s := own.servers[0]
+	own.write(s, 100)
+	other.write(other.servers[0], 60)
+	own.stop(false, s)
+	other.stop(false, other.servers[0])
+	require.NoError(t, os.RemoveAll(dataOf(s)))
+	require.NoError(t, os.CopyFS(dataOf(s), os.DirFS(dataOf(other.servers[0]))))
+	own.wantRefusal(s, "do not belong together")
+	own.repairByHand(s)
+	own.start(s)
+	own.wantAllWrites(s)
+}
