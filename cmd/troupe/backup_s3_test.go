@@ -198,8 +198,8 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	for range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "competing/", Recursive: true}) {
 		objects++
 	}
-	if want := r.Snapshots + r.Logs + 2; objects != want {
-		t.Errorf("objects = %d, want %d: the files, the manifest and the probe", objects, want)
+	if want := r.Snapshots + r.Logs + 3; objects != want {
+		t.Errorf("objects = %d, want %d: the files, the manifest, its copy and the probe", objects, want)
 	}
 	if err := e.Kill(); err != nil {
 		t.Fatal(err)

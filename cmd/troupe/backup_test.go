@@ -61,18 +61,8 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		create(t, c, fmt.Sprintf("/n%d", i), wire.ModePersistent)
 	}
 	to := filepath.Join(t.TempDir(), "backup")
-	taken := 0
-	for _, s := range e.Servers { // all servers have the same admin port, so only the one that has bound it can be backed up
-		status, out, errs := caughtUp(t, configOf(s), "--to", to)
-		switch {
-		case status == 0 && strings.Contains(out, "has all data at zxid") && errs == "":
-			taken++
-		case !strings.Contains(errs, "belongs to a different server"):
-			t.Errorf("got status %d, %s%s; want success, or an error about another server's admin port", status, out, errs)
-		}
-	}
-	if taken != 1 {
-		t.Fatalf("%d backups succeeded, want 1", taken)
+	for _, s := range e.Servers { // all servers have the same admin port, so two of these backups fail over
+		expectBackup(t, "has all data at zxid", configOf(s), "--to", to)
 	}
 	create(t, c, "/later", wire.ModePersistent)
 	seen := c.LastZxid()
@@ -187,8 +177,8 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, 1, "is missing", "restore", configOf(s), "--from", to, "--replace")
-	if names, err := os.ReadDir(filepath.Join(s.Dir, "data")); err != nil || len(names) != 1 || names[0].Name() != "troupe" {
-		t.Errorf("the data directory has %v (error %v), want only troupe", names, err)
+	if names, err := filepath.Glob(filepath.Join(s.Dir, "data", "troupe.*")); err != nil || len(names) > 0 {
+		t.Errorf("the data directory has %v (error %v), want nothing that a restore has staged or replaced", names, err)
 	}
 	left := filepath.Join(s.Dir, "data", "troupe.restoring") // the directory that a killed restore leaves behind
 	if err := errors.Join(os.MkdirAll(filepath.Join(left, "troupe", "state"), 0o700)); err != nil {

@@ -50,12 +50,17 @@ The exit status is 1 if one of the words does not occur in the manual.`,
 	}
 }
 
-// showHelp prints a manual page, or a command's help followed by the related sections of the manual. A user who asks
-// for "restore" may want the procedure rather than the flags.
+// showHelp prints a manual page, or a command's help followed by the page of that name, if any, and by related sections. A
+// user who asks for "restore" may want the procedure rather than the flags.
 func showHelp(about *cobra.Command, query string) error {
 	about.InitDefaultHelpFlag()
 	if err := about.Help(); err != nil || !about.Runnable() || query == "" {
 		return err
+	}
+	for _, p := range manual.Pages {
+		if p.Name == query {
+			fmt.Fprint(about.OutOrStdout(), "\n"+manual.Format(p.Text(), pageWidth()))
+		}
 	}
 	hits, _ := manual.Search(query)
 	_, err := fmt.Fprint(about.OutOrStdout(), manual.Format("\n"+sectionList("See also", hits, maxRelated), pageWidth()))

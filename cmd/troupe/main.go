@@ -129,7 +129,7 @@ func newRoot() *cobra.Command {
 	addGroup(root, "Diagnose:", newEvents(), newTop(), newSessions(), newLogLevel(), newDebug())
 	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)), chaos.New())
 	addGroup(root, groupOther, newDigest(), newVersion(), newMan())
-	root.AddCommand(newPages()...)
+	root.AddCommand(newPages(root.Commands())...)
 	root.SetHelpCommand(newHelp())
 	return root
 }

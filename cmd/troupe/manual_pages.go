@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,9 +19,13 @@ import (
 // maxPageWidth limits the line length on wide terminals, because longer lines are hard to read.
 const maxPageWidth = 100
 
-// newPages returns a help topic for each page of the manual, as in "troupe help configuration".
-func newPages() (topics []*cobra.Command) {
+// newPages returns a help topic for each page of the manual, as in "troupe help configuration". A page that is named
+// like a command gets none, which would shadow the command: showHelp prints it.
+func newPages(commands []*cobra.Command) (topics []*cobra.Command) {
 	for _, p := range manual.Pages {
+		if slices.ContainsFunc(commands, func(c *cobra.Command) bool { return c.Name() == p.Name }) {
+			continue
+		}
 		c := &cobra.Command{Use: p.Name, Aliases: p.Aliases, Short: p.Summary, Hidden: p.Name != manual.ContentsPage}
 		c.SetHelpFunc(func(c *cobra.Command, _ []string) { showText(c.OutOrStdout(), manual.Format(p.Text(), pageWidth())) })
 		topics = append(topics, c)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,12 +64,14 @@ func (s *commandService) backupBarrier(q *query, o *object) {
 func (s *commandService) commitBarrier(r *http.Request) (membership string, err error) {
 	ctx, cancel := context.WithTimeout(r.Context(), barrierTimeout)
 	defer cancel()
-	dial := func(context.Context, string) (net.Conn, error) {
-		return s.o.DialInProcess(origin(r), []wire.ID{{Scheme: "super", ID: memberName}})
+	ids := []wire.ID{{Scheme: "super", ID: memberName}}
+	for _, scheme := range s.o.Info.Config.Secure.Login.Required { // the admin API has authorized the caller by its own rules
+		ids = append(ids, wire.ID{Scheme: scheme, ID: memberName})
 	}
+	dial := func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids) }
 	c, err := client.Dial(ctx, client.Options{Servers: []string{"this server"}, SessionTimeout: barrierTimeout, ConnectTimeout: barrierTimeout, Dial: dial})
 	if err != nil {
-		return "", fmt.Errorf("cannot open a session: %w", err)
+		return "", fmt.Errorf("it has no leader, or refuses new sessions (%w)", err)
 	}
 	if s.o.Info.Config.UsesLocalSessions() { // a local session is not logged
 		_, err = c.Multi(ctx)
@@ -80,7 +83,7 @@ func (s *commandService) commitBarrier(r *http.Request) (membership string, err 
 		}
 		err = failed
 	}
-	return membership, errors.Join(err, c.Close(ctx))
+	return membership, cmp.Or(err, c.Close(ctx))
 }
 
 // putLineage adds the fields that tell this server's history from those of other ensembles, of restored ones, and of

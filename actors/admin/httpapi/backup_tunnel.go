@@ -34,7 +34,8 @@ func (s *relayService) ServeBackup(c net.Conn) {
 	default:
 		return // the backup retries
 	}
-	listener := &singleConnListener{conn: c, address: c.LocalAddr(), closed: make(chan struct{})}
+	plain := struct{ net.Conn }{c} // net/http would close a *tls.Conn, whose protocol is that of the quorum port
+	listener := &singleConnListener{conn: plain, address: c.LocalAddr(), closed: make(chan struct{})}
 	server := &http.Server{
 		Handler:     http.HandlerFunc(s.serveBackupCommand),
 		ReadTimeout: overload.IOTimeout, WriteTimeout: snapshotTimeout + overload.IOTimeout, MaxHeaderBytes: 16 << 10,

@@ -40,7 +40,7 @@ func TestBackups_DocumentedNightlyBackupAndRestoreWork(t *testing.T) {
 	out := carryOut(t, plain+commandsOf(t, "backups", "## Nightly backups")+`
 su troupe -s /bin/sh -c "$(sed -n 's/^[0-9 *]*troupe *//p' /etc/cron.d/troupe-backup | sed 's/>.*//')"
 troupe cli delete /jobs
-`+commandsOf(t, "backups", "## Restore")+`
+`+commandsOf(t, "restore", "## Restore an ensemble")+`
 troupe cli get /jobs
 `+commandsOf(t, "troubleshooting", "## Who deleted my znode?"), map[string]string{"systemctl": systemctl})
 	wantInOrder(t, out, "systemd accepts troupe-nightly.timer", "data at zxid", "nothing was written since", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")

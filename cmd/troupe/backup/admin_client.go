@@ -318,7 +318,8 @@ func (s *source) check(ctx context.Context) error {
 		return err
 	}
 	s.learnID(its.ID)
-	if its.Port != s.cfg.ClientPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
+	otherPort := its.Port != s.cfg.ClientPort && !s.tunneled // the membership need not have the other members' client ports
+	if otherPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
 		return fmt.Errorf("the admin server at %s belongs to a different server (clientPort=%d, data in %s), not to the one to back up: give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
