@@ -79,7 +79,8 @@ func diskKeys(c *Config) []Key {
 	return []Key{
 		supported("forceSync", "yes", "whether writes are fsynced before they are acknowledged; with no, a power failure can lose acknowledged writes", yesNo(&c.ForceSync, "no")),
 		supported("snapCount", "100000", "the number of transactions between checkpoints, which update the snapshot on disk", number(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
-		supported("autoRepair.enabled", "true", "whether a member repairs corrupt data files automatically: once a healthy quorum confirms that it does not need the member's data, the member quarantines its files and copies the data from its peers. With false, the member exits instead", boolean(&c.AutoRepair)),
+		supported("autoRepair.enabled", "true", "whether a server repairs corrupt data files automatically: from its memory, from the files that it can still read, or from a healthy quorum. "+
+			"With false, a running server only reports the damage, and a starting one exits", boolean(&c.AutoRepair)),
 		supported("scrub.interval", "3600000", "the interval in milliseconds between background scrubs, which verify all checksums on disk; 0 disables them", millis(&c.ScrubInterval, 0, math.MaxInt32, "a time")),
 		{Name: "autopurge.snapRetainCount", Default: "3", KeySupport: Ignored, Description: "Troupe keeps only one snapshot, which is updated in place", rule: snapRetainCount},
 		{Name: "autopurge.purgeInterval", KeySupport: Ignored, Description: "old transaction logs are always purged automatically", rule: purgeInterval},
