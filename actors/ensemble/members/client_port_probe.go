@@ -3,7 +3,6 @@ package members
 import (
 	"context"
 	"crypto/tls"
-	"io"
 	"net"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"troupe/actors/ensemble/resolver"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/probe"
 )
 
 // A voter that still runs standalone or with another membership cannot be reached at its quorum port, but it can at its
@@ -126,14 +126,9 @@ func srvr(ctx context.Context, dial dialer) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(clientProbeStepTimeout)); err != nil {
-		return "", err
-	}
-	if _, err := io.WriteString(c, "srvr"); err != nil {
-		return "", err
-	}
-	b, err := io.ReadAll(io.LimitReader(c, 64<<10))
+	ctx, cancel := context.WithTimeout(ctx, clientProbeStepTimeout)
+	defer cancel()
+	b, err := probe.Exchange(ctx, c, []byte("srvr"), 64<<10)
 	return string(b), err
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/persistence/durable"
 	"troupe/wire"
 )
 
@@ -33,7 +34,7 @@ func (e *Ensemble) writeDynamicConfig(list serverlist.Membership, version wire.Z
 	text := []byte(strings.Join(lines, "\n"))
 	name := fmt.Sprintf("%s.%x", cfg.VersionedList, uint64(version))
 	if _, err := os.Stat(name); err != nil {
-		if err := replaceFile(name, text, 0o644); err != nil {
+		if err := writeConfigFile(name, text, 0o644); err != nil {
 			e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).
 				Msg("the new membership is active, but its dynamic configuration file could not be written")
 		}
@@ -68,25 +69,13 @@ func updateDynamicFile(cfg *config.Config, list serverlist.Membership, text []by
 	if err := config.CheckWithMembership(strings.TrimSuffix(cfg.VersionedList, ".dynamic"), list); err != nil {
 		return fmt.Errorf("this server's configuration would be invalid with the new membership, so a restart would fail: %w", err)
 	}
-	if err := replaceFile(path, text, info.Mode().Perm()); err == nil {
+	if err := writeConfigFile(path, text, info.Mode().Perm()); err == nil {
 		return nil
 	}
 	return os.WriteFile(path, text, info.Mode().Perm()) // the file is a bind mount, or its directory is read-only
 }
 
-// replaceFile replaces a file atomically.
-func replaceFile(path string, text []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".tmp")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+// writeConfigFile replaces a file atomically, with exactly the given mode.
+func writeConfigFile(path string, text []byte, mode fs.FileMode) error {
+	return durable.Replace(path, 0o600, func(f *os.File) error { return errors.Join(durable.Content(text)(f), f.Chmod(mode)) })
 }
