@@ -18,6 +18,7 @@ import (
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
 	"troupe/actors/security/tlsserver"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 )
 
@@ -213,9 +214,9 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 	if s.verified || !s.exposesPassword() {
 		q.Header.Set("Authorization", header)
 	}
-	r, err := s.send(q)
+	r, err := remote.Send(ctx, s.client.Transport, func() (*http.Request, error) { return q, nil })
 	if err != nil {
-		return nil, &unavailableError{fmt.Errorf("the admin server does not answer: %w", err)}
+		return nil, &unavailableError{errors.New(err.Error())} // without its error code: another server may fail differently
 	}
 	refused := r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden
 	if nonce := r.Header.Get(challenge.NonceHeader); nonce != "" {
@@ -263,27 +264,6 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 		return nil, &logGapError{why: "this server's transaction log does not reach back to the last backup"}
 	}
 	return nil, fmt.Errorf("%s: %s", q.URL, why)
-}
-
-// send sends a request and honours Retry-After, with which the server throttles an address after wrong passwords.
-func (s *source) send(q *http.Request) (*http.Response, error) {
-	const tries = 3
-	for n := 1; ; n++ {
-		r, err := s.client.Do(q)
-		if err != nil {
-			return nil, err
-		}
-		wait, err := strconv.ParseUint(r.Header.Get("Retry-After"), 10, 6) // accept delays of up to 63 seconds, which fit in 6 bits
-		if err != nil || n == tries {
-			return r, nil
-		}
-		_ = r.Body.Close() // discard the throttled response before the retry
-		select {
-		case <-time.After(time.Duration(wait) * time.Second):
-		case <-q.Context().Done():
-			return nil, q.Context().Err()
-		}
-	}
 }
 
 // ask sends an admin command, and decodes the JSON response.
