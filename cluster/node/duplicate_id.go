@@ -43,7 +43,7 @@ type duplicateCheck struct {
 	restarting      map[wire.ServerID]restartingMember
 }
 
-// restartingMember is a member that has shut down gracefully.
+// restartingMember is a member whose process has just ended.
 type restartingMember struct {
 	hadZxid wire.Zxid // the member had this record, unless it was lagging
 	expires time.Duration
@@ -147,7 +147,8 @@ func (m *Machine) onMemberLinked(id wire.ServerID, leads bool) []Effect {
 	return m.reconsiderVote(withheld)
 }
 
-// PeerShutDown says that a linked member has shut down gracefully. PeerDisconnected follows.
+// PeerShutDown says that a member has closed its link, as it does when its process ends. PeerDisconnected follows. After
+// a timeout, nothing is known of how far the member had got.
 func (m *Machine) PeerShutDown(id wire.ServerID) {
 	if m.o.SelfManaged && m.o.ProcessID != 0 {
 		m.restarting[id] = restartingMember{m.recentlyApplied[0], m.uptime + restartGrace}

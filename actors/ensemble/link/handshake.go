@@ -224,7 +224,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 	var refusal *RejectedError
 	refused := errors.As(why, &refusal)
 	if l.up {
-		l.fail(c, fmt.Errorf("the connection to the peer was closed: %w", why))
+		l.fail(c, fmt.Errorf("the connection to the peer was %w: %w", ErrClosed, why))
 	} else if !refused && l.connected {
 		l.adjustBackoff()
 	}
@@ -264,7 +264,7 @@ func (l *Link) onClosed(c actor.Context, m *closed) {
 	switch {
 	case m.in != l.in:
 	case l.up:
-		l.fail(c, fmt.Errorf("the connection from the peer was closed: %w", m.why))
+		l.fail(c, fmt.Errorf("the connection from the peer was %w: %w", ErrClosed, m.why))
 	default:
 		l.in, l.theirs = nil, peermsg.Hello{}
 	}

@@ -48,6 +48,9 @@ type Options struct {
 // ErrGoodbye is the reason for a link's end when either server shuts down gracefully.
 var ErrGoodbye = errors.New("goodbye")
 
+// ErrClosed is part of the reason for a link's end when one of its connections was closed, as opposed to a timeout.
+var ErrClosed = errors.New("closed")
+
 // Link is the actor that maintains the link to one peer.
 type Link struct {
 	o           Options

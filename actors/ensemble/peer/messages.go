@@ -41,7 +41,7 @@ type (
 	// linkDown says that the link to another server is disconnected.
 	linkDown struct {
 		peer     wire.ServerID
-		shutDown bool          // the other server has shut down gracefully
+		shutDown bool          // the other server has closed the link, and did not time out
 		notified *actor.PID    // the leader or follower actor that the link has already notified, or nil
 		losses   *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
 	}

@@ -196,7 +196,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	losses := new(atomic.Int32)
 	o.OnDown = func(_ actor.Context, why error) {
 		down := p.notifyLinkDown(root, id, losses)
-		down.shutDown = errors.Is(why, link.ErrGoodbye)
+		down.shutDown = errors.Is(why, link.ErrGoodbye) || errors.Is(why, link.ErrClosed)
 		tell(down)
 	}
 	var handoff supervise.Handoff // runs an idle role on the goroutine that has read its messages
