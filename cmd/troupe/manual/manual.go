@@ -85,8 +85,7 @@ var Pages = []Page{
 	{Reference, "clients", "tested client libraries, local sessions, read-only mode", nil},
 	{Reference, "testservers", "in-memory servers for application tests", nil},
 	{Reference, "reliability", "guarantees and failure modes", nil},
-	{Reference, "performance", "benchmark results", []string{"measurements"}},
-	{Reference, "scale", "measurements with many sessions, watches and znodes", nil},
+	{Reference, "performance", "benchmark results", []string{"measurements", "scale"}},
 	{Reference, "changelog", "the changes in each release", []string{"changes"}},
 
 	{Contributing, "architecture", "packages, actors, the write path, design decisions", []string{"inside", "actors"}},
