@@ -126,6 +126,9 @@ func TestRewrite_LeaderWithUnreadableSnapshotStillFillsAnEmptyServer(t *testing.
 	t.Parallel()
 	c := newCluster(t, 3, "autoRepair.enabled=false", "scrub.interval=0")
 	c.write(c.servers[0], 100)
+	c.stop(false, c.servers...) // a leader that still had the records in its cache would send no snapshot
+	c.start(c.servers...)
+	c.wantAllWrites(c.servers...)
 	order := c.leaderFirst()
 	c.stop(false, order[2])
 	require.NoError(t, os.RemoveAll(dataOf(order[2])))
